@@ -163,7 +163,7 @@ report_job (InfJobWatch *watch, GVariant *job)
       inf_terminal_message ("%s", text);
     }
   if (g_str_equal (state, "done") && lacks_copies (job))
-    return INF_EXIT_IO;
+    return INF_EXIT_BESIDE_PROGRAM;
   /* what a shell says of a program that a signal ended */
   return number && !g_str_equal (state, "done") ? 128 + number : inf_exit_from_job (job);
 }

@@ -4,6 +4,8 @@
 
 #include <gio/gio.h>
 
+G_DEFINE_QUARK (inf_exit_error, inf_exit_error)
+
 static InfExit
 from_code (InfError code)
 {
@@ -48,6 +50,8 @@ inf_exit_from_error (const GError *error)
     return from_code (error->code);
   if (error->domain == G_OPTION_ERROR)
     return INF_EXIT_USAGE;
+  if (error->domain == INF_EXIT_ERROR)
+    return error->code;
   if (error->domain == G_FILE_ERROR)
     return INF_EXIT_IO;
   if (is_connection_lost (error))
@@ -67,10 +71,10 @@ inf_exit_beside_program (InfExit status)
   switch (status)
     {
     case INF_EXIT_SUCCESS:
+    case INF_EXIT_NOT_EXECUTABLE:
+    case INF_EXIT_NO_PROGRAM:
     case INF_EXIT_INTERRUPTED:
       return status;
-    case INF_EXIT_NOT_ENOUGH:
-      return INF_EXIT_BESIDE_PROGRAM_NOT_ENOUGH;
     default:
       return INF_EXIT_BESIDE_PROGRAM;
     }
@@ -86,13 +90,11 @@ inf_exit_beside_program (InfExit status)
 int
 inf_exit_from_job (GVariant *job)
 {
-  const char *state = "", *failure = "";
+  const char *state = "", *code;
   g_autoptr (GVariant) cause = NULL;
-  InfError code;
   gint32 number;
 
   g_variant_lookup (job, "state", "&s", &state);
-  g_variant_lookup (job, "failure", "&s", &failure);
   g_variant_lookup (job, "cause", "@a{sv}", &cause);
 
   if (g_str_equal (state, "done"))
@@ -101,11 +103,7 @@ inf_exit_from_job (GVariant *job)
     return number;
   if (cause && g_variant_lookup (cause, "signal", "i", &number))
     return 128 + number;
-  if (g_str_has_prefix (failure, "org.infinitygrid.Error."))
-    failure += sizeof "org.infinitygrid.Error." - 1;
-  /* A job ends as refused when the hosts that are there don't take it. */
-  if (inf_error_code_parse (failure, &code)
-      && (from_code (code) == INF_EXIT_NOT_ENOUGH || code == INF_ERROR_REFUSED))
-    return INF_EXIT_BESIDE_PROGRAM_NOT_ENOUGH;
+  if (cause && g_variant_lookup (cause, "code", "&s", &code) && g_str_equal (code, "time-limit"))
+    return INF_EXIT_TIME_LIMIT;
   return INF_EXIT_BESIDE_PROGRAM;
 }

@@ -19,10 +19,16 @@ typedef enum
   INF_EXIT_NOT_ENOUGH = 5,
   INF_EXIT_BAD_DATA = 65,
   INF_EXIT_IO = 74,
+  INF_EXIT_TIME_LIMIT = 124,
   INF_EXIT_BESIDE_PROGRAM = 125,
-  INF_EXIT_BESIDE_PROGRAM_NOT_ENOUGH = 126,
+  INF_EXIT_NOT_EXECUTABLE = 126,
+  INF_EXIT_NO_PROGRAM = 127,
   INF_EXIT_INTERRUPTED = 130,
 } InfExit;
+
+/* Errors whose code is the #InfExit that they lead to. */
+#define INF_EXIT_ERROR (inf_exit_error_quark ())
+GQuark inf_exit_error_quark (void);
 
 InfExit inf_exit_from_error (const GError *error);
 InfExit inf_exit_beside_program (InfExit status);

@@ -2,6 +2,7 @@
 
 #include "cli/inf-quantity.h"
 #include "common/inf-error.h"
+#include "cli/inf-exit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -255,11 +256,18 @@ static char *
 find_program (const char *program, GError **error)
 {
   g_autofree char *absolute = NULL;
+  g_autoptr (GError) problem = NULL;
 
   if (!strchr (program, '/'))
     return g_strdup (program);
   absolute = g_canonicalize_filename (program, NULL);
-  return check_file (absolute, R_OK | X_OK, error) ? g_steal_pointer (&absolute) : NULL;
+  if (check_file (absolute, R_OK | X_OK, &problem))
+    return g_steal_pointer (&absolute);
+  g_set_error_literal (error, INF_EXIT_ERROR,
+                       problem->code == G_FILE_ERROR_NOENT ? INF_EXIT_NO_PROGRAM
+                                                           : INF_EXIT_NOT_EXECUTABLE,
+                       problem->message);
+  return NULL;
 }
 
 static gboolean
@@ -406,8 +414,8 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
  * @options: what the options say
  * @task: (nullable): the task that the program is, out of Jobs1.ListTasks; %NULL when it is none
  * @arguments: (array zero-terminated=1): the program, at least, and its arguments
- * @error: %INF_ERROR_INVALID, a #GOptionError for what is written wrongly, a #GFileError for the
- *   program or an input that can't be read
+ * @error: %INF_ERROR_INVALID, a #GOptionError for what is written wrongly, a #GFileError for an
+ *   input that can't be read, an %INF_EXIT_ERROR for the program
  *
  * Returns: (transfer full) (nullable): the specification for Jobs1.Plan and Jobs1.Submit, `a{sv}`,
  *   with absolute paths

@@ -201,8 +201,8 @@ typedef struct
 static const End ends[] = {
   { "failed", "failed", "'cause': <{'status': <1>}>, 'reason': <'it crashed'>", 1 },
   { "killed", "failed", "'cause': <{'signal': <11>}>, 'reason': <'it crashed'>", 139 },
-  { "hosts", "failed", "'failure': <'NoHosts'>, 'reason': <'none match'>", 126 },
-  { "credits", "failed", "'failure': <'NoCredits'>, 'reason': <'spent'>", 126 },
+  { "hosts", "failed", "'failure': <'NoHosts'>, 'reason': <'none match'>", 125 },
+  { "credits", "failed", "'failure': <'NoCredits'>, 'reason': <'spent'>", 125 },
   { "host-lost", "failed", "'failure': <'JobFailed'>, 'exit-status': <1>, 'reason': <'x'>", 125 },
   { "cancelled", "cancelled", "'failure': <'Cancelled'>, 'exit-status': <-1>, 'reason': <'x'>",
     125 },
@@ -248,7 +248,7 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
       &fixture->fake->plan,
       g_variant_new_parsed ("{'possible': <false>, 'reason': <'4 hosts wanted, 2 there'>}"));
   run = inf_cli_run (fixture->dir, "run", "hello", NULL);
-  g_assert_cmpint (run->status, ==, 126);
+  g_assert_cmpint (run->status, ==, 125);
   g_assert_cmpstr (run->err->str, ==, "infinity: 4 hosts wanted, 2 there\n");
   g_assert_false (inf_fake_node_was_called (fixture->fake, "Submit"));
 
@@ -451,7 +451,7 @@ test_refused_submission (Fixture *fixture, gconstpointer data)
   fixture->fake->failure = g_error_new_literal (INF_ERROR, INF_ERROR_NO_CREDITS,
                                                 "the balance is 1, 14.4 may be needed");
   run = inf_cli_run (fixture->dir, "run", "hello", NULL);
-  g_assert_cmpint (run->status, ==, 126);
+  g_assert_cmpint (run->status, ==, 125);
   g_assert_cmpstr (run->err->str, ==, "infinity: the balance is 1, 14.4 may be needed\n");
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "tests/cli/inf-cli-run.h"
+#include "cli/inf-exit.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -211,7 +212,7 @@ test_refuses_files_it_cannot_stage (Fixture *fixture, gconstpointer data)
   g_assert_error (whole_home, INF_ERROR, INF_ERROR_INVALID);
   g_assert_cmpint (g_chmod (fixture->program, 0), ==, 0);
   g_assert_null (build (NULL, &not_executable, fixture->program, NULL));
-  g_assert_error (not_executable, G_FILE_ERROR, G_FILE_ERROR_ACCES);
+  g_assert_error (not_executable, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE);
 }
 
 static void

@@ -177,7 +177,7 @@ test_running_program_saves (void)
   expect_cancelled (job);
   cancelled = grid_read (grid, "oak", "saved/restart");
   g_assert_cmpstr (cancelled, ==, "so far\n");
-  grid_refused (grid, 125, "stopped at its time limit", "oak", "run", "--time-limit", "5s", "--to",
+  grid_refused (grid, 124, "stopped at its time limit", "oak", "run", "--time-limit", "5s", "--to",
                 "/tmp/limited", payload, "save", NULL);
   limited = grid_read (grid, "oak", "limited/restart");
   g_assert_cmpstr (limited, ==, "so far\n");

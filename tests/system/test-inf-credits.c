@@ -229,7 +229,7 @@ test_credits_run_out (void)
   g_autoptr (JsonNode) job = NULL;
   const gint64 grant = UCREDITS_PER_CREDIT;
 
-  grid_refused (grid, 126, "the credits set aside for the job are used up", "oak", "run", "--name",
+  grid_refused (grid, 125, "the credits set aside for the job are used up", "oak", "run", "--name",
                 "poor", program, "hang", NULL);
   job = grid_job (grid, "oak", "poor-1");
   g_assert_cmpstr (grid_text (job, "state"), ==, "failed");
@@ -237,7 +237,7 @@ test_credits_run_out (void)
   g_assert_cmpint (check_job (grid, "poor-1"), <=, grant);
   check_accounts (grid);
   grid_await_no_strangers (grid);
-  grid_refused (grid, 126, "needed to begin", "oak", "run", program, "hang", NULL);
+  grid_refused (grid, 125, "needed to begin", "oak", "run", program, "hang", NULL);
 }
 
 static void

@@ -69,9 +69,9 @@ test_a_job_runs_where_open_mpi_is_the_submitters (void)
 
   compute (grid, "oak");
   compute (grid, "ash");
-  grid_refused (grid, 126, "2 of 3 hosts found (ash: Open MPI 5.0.", "oak", "run", "--nodes", "3",
+  grid_refused (grid, 125, "2 of 3 hosts found (ash: Open MPI 5.0.", "oak", "run", "--nodes", "3",
                 "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 126, "2 of 3 hosts found (elm: Open MPI 4.1.", "fir", "run", "--nodes", "3",
+  grid_refused (grid, 125, "2 of 3 hosts found (elm: Open MPI 4.1.", "fir", "run", "--nodes", "3",
                 "taskadd", "--generate", "10", NULL);
   grid_await_no_strangers (grid);
 }

@@ -116,7 +116,7 @@ test_files_of_mine_are_not_replaced (void)
   write_program (grid, "sum.sh", "#!/bin/sh\necho new > sum.txt; echo more > more.txt\n");
   check (grid, "mkdir /tmp/out && echo mine > /tmp/out/sum.txt");
   run = grid_call (grid, "oak", "run", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
-  g_assert_cmpint (run->status, ==, 74);
+  g_assert_cmpint (run->status, ==, 125);
   g_assert_nonnull (strstr (run->err, "/tmp/out/sum.txt exists already"));
   g_assert_nonnull (strstr (run->err, "Its outputs are in /"));
   g_assert_null (strstr (run->err, "Its outputs are in /tmp/out"));

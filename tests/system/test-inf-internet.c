@@ -5,7 +5,7 @@
 /* Jobs on the web, through hosts whose owners allow it: elm doesn't, ash does; fir is the internet.
  * Every machine has a web server, which only the internet's may be asked. */
 
-#define NOT_ENOUGH 126
+#define NOT_ENOUGH 125
 
 static Grid *grid;
 

@@ -5,7 +5,7 @@
 /* What the owner of elm decides, on elm alone, and what comes of it for a job of oak's. */
 
 #define JOB_FAILED 125
-#define NOT_ENOUGH 126
+#define NOT_ENOUGH 125
 
 static Grid *grid;
 static char *payload;

@@ -5,7 +5,7 @@
 /* Jobs that no host takes: each refusal names the host, the numbers and the way out, ends with the
  * status for "not enough hosts or credits", and leaves nothing set aside. */
 
-#define NOT_ENOUGH 126
+#define NOT_ENOUGH 125
 
 static Grid *grid;
 static char *payload;

@@ -119,7 +119,7 @@ test_an_installed_program (void)
   Offer offer = { grid, "oak", "elm" };
   g_autoptr (GridResult) run = NULL;
 
-  grid_refused (grid, 126, "uname", "oak", "run", "uname", "-n", NULL);
+  grid_refused (grid, 125, "uname", "oak", "run", "uname", "-n", NULL);
   grid_must (grid, "elm", "host", "set", "--offers", "uname, no-such-program", NULL);
   grid_poll (is_offered, &offer, GRID_TIMEOUT_MS, "oak hears that elm offers uname");
   run = grid_call (grid, "oak", "run", "--json", "uname", "-s", NULL);
