@@ -81,6 +81,9 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
 {
   g_autoptr (GVariant) task = NULL, spec = NULL;
 
+  opt.is_literal = g_str_equal (arguments[0], "--");
+  if (opt.is_literal)
+    arguments++;
   if (strchr (arguments[0], '/'))
     {
       spec = inf_job_request_build (&opt, NULL, arguments, error);
@@ -220,8 +223,11 @@ run_submit (char **arguments, GError **error)
 }
 
 #define JOB_ENTRIES                                                                                \
-  { "nodes", 'n', 0, G_OPTION_ARG_INT, &opt.nodes, "How many hosts (default: 1)", "N" },           \
-      { "slots", 0, 0, G_OPTION_ARG_INT, &opt.slots, "Ranks on each host (default: 1)", "N" },     \
+  { "ranks", 'n', 0, G_OPTION_ARG_STRING, &opt.ranks, "How many processes", "N" },                 \
+      { "nodes", 'N', 0, G_OPTION_ARG_INT, &opt.nodes, "How many hosts", "N" },                    \
+      { "slots", 0, 0, G_OPTION_ARG_INT, &opt.slots, "Slots to lease on each host", "N" },         \
+      { "host", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.hosts, "On these hosts", "NAME,…" },         \
+      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Not on these", "NAME,…" },     \
       { "input",                                                                                   \
         'i',                                                                                       \
         0,                                                                                         \
@@ -274,6 +280,13 @@ run_submit (char **arguments, GError **error)
         &opt.retries,                                                                              \
         "Further attempts after one that a host or a link spoiled",                                \
         "N" },                                                                                     \
+      { "restart-files",                                                                           \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.restart_files,                                                                        \
+        "What an attempt leaves to the next, such as “restart.*” (may be repeated)",               \
+        "PATTERN" },                                                                               \
       { "env",                                                                                     \
         0,                                                                                         \
         0,                                                                                         \
@@ -313,7 +326,9 @@ static const GOptionEntry submit_options[] = {
   "PROGRAM is a task that Infinity brings (“infinity tasks” lists them), the path of an MPI "  \
   "program\nof yours, or the name of a program that the hosts have installed. What follows it is " \
   "for the program;\nonly where a task takes a FILE, that is a file here, and is put where the "   \
-  "task finds it."
+  "task finds it.\n\nRanks go to as few hosts as have the slots; without -n, one fills each "      \
+  "slot.\n"                                                                                        \
+  "“-n 1 ./master : -n 7 ./worker” are two programs in one job."
 
 const InfCommand inf_commands_run[] = {
   { .name = "run",

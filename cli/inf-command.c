@@ -188,6 +188,19 @@ close_output (int status)
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;
 }
 
+/* GLib takes a "--" out or leaves it in, depending on what follows it. @n_left words it left. */
+static int
+run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GError **error)
+{
+  char **arguments = argv + argc - n_left;
+
+  if (g_str_equal (arguments[-1], "--"))
+    arguments--;
+  if (!check_arguments (command, arguments + (g_strcmp0 (arguments[0], "--") == 0), error))
+    return INF_EXIT_USAGE;
+  return command->run (arguments, error);
+}
+
 /**
  * inf_command_run:
  * @command: a command
@@ -213,7 +226,9 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
     words[i] = g_strdup (argv[i]);
   if (g_option_context_parse_strv (context, &words, &error)
       && check_arguments (command, words + 1, &error))
-    status = command->run (words + 1, &error);
+    status = command->is_strict
+                 ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
+                 : command->run (words + 1, &error);
   if (error)
     status = report (error);
   if (error && command->gives_program_status)

@@ -37,6 +37,7 @@ typedef enum
  * @min_arguments: the fewest arguments
  * @max_arguments: the most arguments
  * @is_strict: whether what follows the first argument is no option of ours, whatever it looks like
+ *   (a "--" that ends the options is handed on, before the arguments)
  * @gives_program_status: whether its exit status is that of a program of the user's
  * @words: what the arguments are
  * @run: does it; the arguments are %NULL-terminated and hold no options. Returns the exit status,

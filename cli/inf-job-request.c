@@ -16,8 +16,9 @@
 
 /* Options of ours: after the name of a task that has no such option they can only be a mistake. */
 static const char *const misplaced_options[]
-    = { "--nodes",   "--slots", "--to",     "--name",     "--time-limit", "--memory", "--max-price",
-        "--retries", "--wait",  "--output", "--internet", "--reach",      "--env",    "--force" };
+    = { "--nodes",     "--slots",   "--to",    "--name",   "--time-limit", "--memory",
+        "--max-price", "--retries", "--wait",  "--output", "--internet",   "--reach",
+        "--env",       "--force",   "--ranks", "--host",   "--exclude",    "--restart-files" };
 
 typedef struct
 {
@@ -282,12 +283,34 @@ put_count (GVariantDict *spec, const char *key, const char *option, int number, 
   return TRUE;
 }
 
+static gboolean
+parse_ranks (const char *text, guint32 *ret_ranks, GError **error)
+{
+  guint64 ranks;
+
+  if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXINT32, &ranks, NULL))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "“%s” is no number of ranks",
+                   text);
+      return FALSE;
+    }
+  *ret_ranks = (guint32)ranks;
+  return TRUE;
+}
+
 /* Options that are left out leave their key out: what holds then is for infinityd to say. */
 static gboolean
 put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
 {
   guint64 number;
+  guint32 ranks;
 
+  if (options->ranks)
+    {
+      if (!parse_ranks (options->ranks, &ranks, error))
+        return FALSE;
+      g_variant_dict_insert (spec, "ranks", "u", ranks);
+    }
   if (options->nodes && !put_count (spec, "nodes", "--nodes", options->nodes, error))
     return FALSE;
   if (options->slots && !put_count (spec, "slots", "--slots", options->slots, error))
@@ -381,11 +404,25 @@ put_env (GVariantDict *spec, char **wanted, GError **error)
   return TRUE;
 }
 
+static void
+put_names (GVariantDict *spec, const char *key, char **lists)
+{
+  if (!lists)
+    return;
+  g_autofree char *joined = g_strjoinv (",", lists);
+  g_auto (GStrv) names = g_strsplit (joined, ",", -1);
+  g_variant_dict_insert (spec, key, "^as", names);
+}
+
 static gboolean
 put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
 {
   if (options->outputs)
     g_variant_dict_insert (spec, "outputs", "^as", options->outputs);
+  if (options->restart_files)
+    g_variant_dict_insert (spec, "restart-files", "^as", options->restart_files);
+  put_names (spec, "hosts", options->hosts);
+  put_names (spec, "exclude", options->excluded);
   if (options->internet && options->reach)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
@@ -409,6 +446,64 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
   return TRUE;
 }
 
+/* Takes a program's arguments off @words, up to the ":" that begins the next program. Behind a "--"
+ * none does.
+ *
+ * Returns: (transfer floating) (nullable): them as the program gets them, `as` */
+static GVariant *
+take_arguments (const char *program, GVariant *task, gboolean is_literal, char ***words,
+                Inputs *inputs, GError **error)
+{
+  g_autoptr (GPtrArray) written = g_ptr_array_new ();
+  g_autoptr (GPtrArray) args = g_ptr_array_new_with_free_func (g_free);
+
+  for (; **words && (is_literal || !g_str_equal (**words, ":")); (*words)++)
+    {
+      is_literal = is_literal || g_str_equal (**words, "--");
+      g_ptr_array_add (written, **words);
+    }
+  g_ptr_array_add (written, NULL);
+  if (!task)
+    return g_variant_new_strv ((const char *const *)written->pdata, -1);
+  if (!take_task_arguments (program, task, (char **)written->pdata, args, inputs, error))
+    return NULL;
+  return g_variant_new_strv ((const char *const *)args->pdata, args->len);
+}
+
+/* @words: ": -n N PROGRAM ARGUMENT…", once or more */
+static gboolean
+put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
+              GError **error)
+{
+  static const char *const rank_options[] = { "-n", "-np", "--ranks", NULL };
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+
+  while (*words)
+    {
+      g_autofree char *program = NULL;
+      guint32 ranks;
+
+      if (!g_variant_dict_contains (spec, "ranks") || g_strv_length (words) < 4
+          || !g_strv_contains (rank_options, words[1]))
+        {
+          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                               "a “:” begins another program, as in “-n 1 ./a : -n 7 ./b”; "
+                               "where it is an argument, write “--” before the program");
+          return FALSE;
+        }
+      if (!parse_ranks (words[2], &ranks, error) || !(program = find_program (words[3], error)))
+        return FALSE;
+      words += 4;
+      GVariant *args = take_arguments (program, g_str_equal (program, first) ? task : NULL, FALSE,
+                                       &words, inputs, error);
+      if (!args)
+        return FALSE;
+      g_variant_builder_add (&commands, "(us@as)", ranks, program, args);
+    }
+  g_variant_dict_insert (spec, "commands", "a(usas)", &commands);
+  return TRUE;
+}
+
 /**
  * inf_job_request_build:
  * @options: what the options say
@@ -425,7 +520,7 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
                        GError **error)
 {
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GPtrArray) args = g_ptr_array_new_with_free_func (g_free);
+  char **rest = arguments + 1;
   g_auto (Inputs) inputs
       = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
   g_autofree char *program = find_program (arguments[0], error);
@@ -435,17 +530,14 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
   for (guint i = 0; options->inputs && options->inputs[i]; i++)
     if (!add_input (&inputs, options->inputs[i], error))
       return NULL;
-  if (!task)
-    for (guint i = 1; arguments[i]; i++)
-      g_ptr_array_add (args, g_strdup (arguments[i]));
-  else if (!take_task_arguments (program, task, arguments + 1, args, &inputs, error))
+  GVariant *args = take_arguments (program, task, options->is_literal, &rest, &inputs, error);
+  if (!args)
     return NULL;
-  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, error))
-    return NULL;
-
-  g_ptr_array_add (args, NULL);
   g_variant_dict_insert (&spec, "program", "s", program);
-  g_variant_dict_insert (&spec, "args", "^as", args->pdata);
+  g_variant_dict_insert_value (&spec, "args", args);
+  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, error)
+      || (*rest && !put_commands (&spec, program, task, rest, &inputs, error)))
+    return NULL;
   put_inputs (&spec, &inputs);
   if (!put_words (&spec, options, error))
     return NULL;

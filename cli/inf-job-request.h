@@ -6,11 +6,15 @@ G_BEGIN_DECLS
 
 /**
  * InfJobOptions:
+ * @ranks: (nullable): `--ranks`, as written
  * @nodes: `--nodes`, 0 when not given
  * @slots: `--slots`, 0 when not given
  * @retries: `--retries`, -1 when not given
  * @inputs: (nullable) (array zero-terminated=1): `--input`, as written
  * @outputs: (nullable) (array zero-terminated=1): `--output`, patterns
+ * @restart_files: (nullable) (array zero-terminated=1): `--restart-files`, patterns
+ * @hosts: (nullable) (array zero-terminated=1): `--host`, each with commas between names
+ * @excluded: (nullable) (array zero-terminated=1): `--exclude`, the same
  * @to: (nullable): `--to`, as written
  * @is_replacing: `--force`
  * @name: (nullable): `--name`
@@ -21,16 +25,21 @@ G_BEGIN_DECLS
  * @internet: `--internet`
  * @reach: (nullable): `--reach`, as written
  * @is_waiting: whether the job is to wait for hosts when there are not enough
+ * @is_literal: whether `--` came before the program, so that a ":" is an argument like any other
  *
  * What the options of `run` and `submit` say about a job.
  */
 typedef struct
 {
+  char *ranks;
   int nodes;
   int slots;
   int retries;
   char **inputs;
   char **outputs;
+  char **restart_files;
+  char **hosts;
+  char **excluded;
   char *to;
   gboolean is_replacing;
   char *name;
@@ -41,6 +50,7 @@ typedef struct
   gboolean internet;
   char *reach;
   gboolean is_waiting;
+  gboolean is_literal;
 } InfJobOptions;
 
 gboolean inf_job_request_asks_for_help (GVariant *task, char **arguments);

@@ -10,7 +10,7 @@
 
 #define FORMAT 1
 #define MAX_ARGS 65536
-#define MAX_HOSTS 1024
+#define MAX_HOSTS 4096 /* of all attempts */
 
 /* Writing */
 

@@ -177,7 +177,7 @@ describe (InfJob *job)
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
   g_strfreev (manifest->args);
   manifest->args = g_strdupv (spec->args);
-  manifest->nodes = spec->nodes;
+  manifest->nodes = inf_job_get_hosts (job)->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = inf_job_get_submitted_unix_us (job);
   manifest->started_unix_us = inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us;
@@ -192,9 +192,11 @@ typedef struct
   InfResults *results;
   InfStore *store;
   InfManifest *manifest;
-  GPtrArray *parts; /* of InfJobPart */
-  char *log;        /* what the program printed; NULL when it never ran */
-  char *to;         /* where the outputs are to be copied to; NULL for nowhere */
+  GPtrArray *parts;   /* of InfJobPart, of the last attempt */
+  GPtrArray *earlier; /* the same of those before; their hosts come last in the manifest */
+  GHashTable *rounds; /* a path → the latest round that left something there */
+  char *log;          /* what the program printed; NULL when it never ran */
+  char *to;           /* where the outputs are to be copied to; NULL for nowhere */
   gboolean replaces;
   GError *to_error; /* why they are not there; NULL when they are */
 } Writing;
@@ -206,6 +208,8 @@ writing_free (gpointer data)
 
   inf_manifest_free (writing->manifest);
   g_ptr_array_unref (writing->parts);
+  g_ptr_array_unref (writing->earlier);
+  g_hash_table_unref (writing->rounds);
   inf_store_unref (writing->store);
   inf_results_unref (writing->results);
   g_free (writing->log);
@@ -254,6 +258,10 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
   for (guint i = 0; i < outputs->files->len; i++)
     {
       const InfListedFile *file = outputs->files->pdata[i];
+
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
+        continue;
+      g_hash_table_insert (writing->rounds, g_strdup (file->path), GUINT_TO_POINTER (part->round));
       if (manifest->outputs->len >= INF_MANIFEST_MAX_OUTPUTS)
         inf_manifest_add_missing (manifest, file->path, &host->peer_id,
                                   inf_missing_reason_to_text (INF_MISSING_MANY));
@@ -280,11 +288,13 @@ static gboolean
 fill_result (Writing *writing, GError **error)
 {
   InfManifest *manifest = writing->manifest;
+  guint n_last = manifest->hosts->len - writing->earlier->len;
 
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfManifestHost *host = manifest->hosts->pdata[i];
-      const InfJobPart *part = part_of (writing->parts, &host->peer_id);
+      const InfJobPart *part = i < n_last ? part_of (writing->parts, &host->peer_id)
+                                          : writing->earlier->pdata[i - n_last];
       if (part && !add_outputs (writing, host, part, error))
         return FALSE;
     }
@@ -394,15 +404,29 @@ describe_hosts (InfJob *job, Writing *writing)
     }
 }
 
+static void
+describe_earlier_host (InfJob *job, const InfJobPart *part, InfManifest *manifest)
+{
+  const InfJobHost *host = inf_job_part_find_host (part, inf_job_get_past_hosts (job));
+  g_autofree char *id = inf_peer_id_to_short (&part->host);
+  InfManifestHost *entry = inf_manifest_add_host (manifest, &part->host, host ? host->name : id);
+
+  entry->slots = host ? host->slots : 0;
+  entry->spent_ucredits = host ? host->spent_ucredits : 0;
+  entry->statement = g_bytes_ref (part->statement);
+}
+
 /* Copying and hashing what a job left may take long: a thread does it. */
 static void
 keep (InfJob *job, GTask *task, gpointer outcomes)
 {
   InfOutcomes *self = outcomes;
   GError *error = NULL;
-  GPtrArray *parts = list_parts (self, job, &error);
+  g_autoptr (GPtrArray) parts = list_parts (self, job, &error);
+  GPtrArray *earlier
+      = parts ? inf_job_store_list_earlier_parts (self->job_store, job, &error) : NULL;
 
-  if (!parts)
+  if (!earlier)
     {
       g_task_return_error (task, error);
       g_object_unref (task);
@@ -412,11 +436,15 @@ keep (InfJob *job, GTask *task, gpointer outcomes)
   writing->results = inf_results_ref (self->results);
   writing->store = inf_store_ref (self->store);
   writing->manifest = describe (job);
-  writing->parts = parts;
+  writing->parts = g_ptr_array_ref (parts);
+  writing->earlier = earlier;
+  writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (inf_job_get_log_path (job));
-  writing->to = parts->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
+  writing->to = parts->len + earlier->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
   writing->replaces = inf_job_get_spec (job)->replaces;
   describe_hosts (job, writing);
+  for (guint i = 0; i < earlier->len; i++)
+    describe_earlier_host (job, earlier->pdata[i], writing->manifest);
 
   Keeping *keeping = g_new0 (Keeping, 1);
   keeping->outcomes = g_rc_box_acquire (self);

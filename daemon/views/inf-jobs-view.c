@@ -105,7 +105,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
                          text_or_empty (inf_job_get_progress_text (job)));
   g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
   g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
-  g_variant_dict_insert (&dict, "nodes", "u", spec->nodes);
+  g_variant_dict_insert (&dict, "nodes", "u",
+                         spec->nodes > 0 ? spec->nodes : inf_job_get_hosts (job)->len);
   g_variant_dict_insert_value (&dict, "hosts", describe_hosts (job));
   g_variant_dict_insert_value (&dict, "host-spent", inf_job_describe_spent (job));
   g_variant_dict_insert (&dict, "spent", "t", inf_job_get_spent_ucredits (job));

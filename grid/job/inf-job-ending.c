@@ -68,8 +68,8 @@ finish_round (InfJobTurn *turn)
         return;
       }
     default:
-      /* without hosts there is nothing to keep */
-      if (job->hosts->len > 0)
+      /* without hosts there is nothing to keep, but what earlier attempts left */
+      if (job->hosts->len > 0 || (job->attempt > 1 && job->spec->restart_files[0]))
         inf_job_turn_keep (turn);
       else
         finish (turn);
@@ -169,24 +169,31 @@ is_collected (const InfJobHost *host)
   return host->is_ready || host->is_lost || host->lease != INF_JOB_LEASE_HELD;
 }
 
+/* An attempt that begins anew has no use for what this one left. */
+static gboolean
+wants_outputs (const InfJob *job)
+{
+  return job->outcome != INF_JOB_OUTCOME_RETRY || job->spec->restart_files[0];
+}
+
 static void
 settle_when_collected (InfJobTurn *turn)
 {
   InfJob *job = turn->job;
 
   for (guint i = 0; i < job->hosts->len; i++)
-    if (job->outcome != INF_JOB_OUTCOME_RETRY && !is_collected (job->hosts->pdata[i]))
+    if (wants_outputs (job) && !is_collected (job->hosts->pdata[i]))
       return;
   inf_job_turn_settle (turn);
 }
 
-/* Brings the outputs home, also those of a program that failed; but not when it will run again. */
+/* Brings the outputs home, also those of a program that failed. */
 void
 inf_job_turn_collect (InfJobTurn *turn)
 {
   turn->job->is_stopping = FALSE;
   inf_job_turn_enter (turn, INF_JOB_COLLECTING, COLLECT_IDLE_TIMEOUT_US);
-  if (turn->job->outcome != INF_JOB_OUTCOME_RETRY)
+  if (wants_outputs (turn->job))
     inf_job_turn_act_on_held (turn, INF_JOB_ACTION_COLLECT);
   settle_when_collected (turn);
 }

@@ -65,7 +65,7 @@ planned (InfJobTurn *turn, const InfJobEvent *event)
       if (!inf_job_get_host (job, &host->peer_id))
         add_planned_host (job, host);
     }
-  if (job->hosts->len != job->spec->nodes)
+  if (job->hosts->len == 0 || (job->spec->nodes > 0 && job->hosts->len != job->spec->nodes))
     {
       g_ptr_array_set_size (job->hosts, 0);
       plan_impossible (turn, INF_ERROR_NO_HOSTS, "the plan has another number of hosts", NULL,

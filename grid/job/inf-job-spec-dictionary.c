@@ -17,7 +17,11 @@
  *   name               s
  *   to                 s       an absolute directory for a copy of the outputs
  *   replace            b       files that are there already, by those
- *   nodes, slots       u
+ *   ranks              u       of "program"; otherwise one in each slot
+ *   commands           a(usas) further programs: (ranks, program, args)
+ *   nodes, slots       u       otherwise 1, or what "ranks" and "hosts" need
+ *   hosts, exclude     as      names of hosts
+ *   restart-files      as      patterns
  *   memory-bytes       t
  *   time-limit-us      t
  *   max-price-ucredits t
@@ -32,13 +36,18 @@ typedef struct
   const char *type;
 } Key;
 
+/* Restart files are of no use without another attempt. */
+#define RETRIES_WITH_RESTART_FILES 3
+
 static const Key keys[] = {
   { "program", "s" },        { "kind", "s" },     { "args", "as" },
   { "inputs", "a(ss)" },     { "outputs", "as" }, { "name", "s" },
   { "nodes", "u" },          { "slots", "u" },    { "memory-bytes", "t" },
   { "time-limit-us", "t" },  { "retries", "u" },  { "max-price-ucredits", "t" },
   { "wait-for-hosts", "b" }, { "to", "s" },       { "internet", "s" },
-  { "env", "as" },           { "replace", "b" },
+  { "env", "as" },           { "replace", "b" },  { "ranks", "u" },
+  { "commands", "a(usas)" }, { "hosts", "as" },   { "exclude", "as" },
+  { "restart-files", "as" },
 };
 
 /**
@@ -150,6 +159,67 @@ read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalogue *t
   return names || spec->internet;
 }
 
+/* Adds what few jobs have, and is stored as it is sent, to @dict. */
+void
+inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
+{
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+      g_variant_builder_add (&commands, "(us^as)", command->ranks, command->program, command->args);
+    }
+  if (spec->commands->len > 0)
+    g_variant_dict_insert (dict, "commands", "a(usas)", &commands);
+  if (spec->replaces)
+    g_variant_dict_insert (dict, "replace", "b", TRUE);
+  if (spec->ranks > 0)
+    g_variant_dict_insert (dict, "ranks", "u", spec->ranks);
+  if (spec->hosts[0])
+    g_variant_dict_insert (dict, "hosts", "^as", spec->hosts);
+  if (spec->excluded[0])
+    g_variant_dict_insert (dict, "exclude", "^as", spec->excluded);
+  if (spec->restart_files[0])
+    g_variant_dict_insert (dict, "restart-files", "^as", spec->restart_files);
+}
+
+/* Takes what inf_job_spec_write_options() writes out of @dictionary, unchecked. */
+void
+inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
+{
+  g_autoptr (GVariantIter) commands = NULL;
+  InfJobCommand command;
+
+  g_variant_lookup (dictionary, "commands", "a(usas)", &commands);
+  while (
+      commands
+      && g_variant_iter_next (commands, "(us^as)", &command.ranks, &command.program, &command.args))
+    g_ptr_array_add (spec->commands, g_memdup2 (&command, sizeof command));
+  g_variant_lookup (dictionary, "replace", "b", &spec->replaces);
+  g_variant_lookup (dictionary, "ranks", "u", &spec->ranks);
+  inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
+  inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
+  inf_job_spec_read_strv (dictionary, "restart-files", &spec->restart_files);
+}
+
+/* What is left out follows from the rest, as it does for mpirun and srun. */
+static void
+read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
+{
+  guint ranks = spec->ranks > 0 ? inf_job_spec_count_ranks (spec) : 0;
+  guint n_named = g_strv_length (spec->hosts);
+
+  spec->nodes = spec->slots = ranks > 0 ? 0 : 1;
+  g_variant_lookup (dictionary, "slots", "u", &spec->slots);
+  if (g_variant_lookup (dictionary, "nodes", "u", &spec->nodes) && (spec->nodes > 0 || ranks == 0))
+    return;
+  if (n_named > 0)
+    spec->nodes = spec->slots > 0 ? n_named : MIN (n_named, ranks);
+  else if (ranks > 0 && spec->slots > 0)
+    spec->nodes = (ranks - 1) / spec->slots + 1;
+}
+
 /**
  * inf_job_spec_from_dictionary:
  * @dictionary: of type "a{sv}", from anyone; the keys are listed at the top of
@@ -189,13 +259,13 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
   read_inputs (spec, dictionary);
   g_variant_lookup (dictionary, "name", "s", &spec->name);
   g_variant_lookup (dictionary, "to", "s", &spec->to);
-  g_variant_lookup (dictionary, "replace", "b", &spec->replaces);
-  g_variant_lookup (dictionary, "nodes", "u", &spec->nodes);
-  g_variant_lookup (dictionary, "slots", "u", &spec->slots);
+  inf_job_spec_read_options (spec, dictionary);
+  read_nodes_and_slots (spec, dictionary);
   g_variant_lookup (dictionary, "memory-bytes", "t", &spec->memory_bytes);
   g_variant_lookup (dictionary, "time-limit-us", "t", &spec->time_limit_us);
   g_variant_lookup (dictionary, "max-price-ucredits", "t", &spec->max_price_ucredits);
-  g_variant_lookup (dictionary, "retries", "u", &spec->retries);
+  if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->restart_files[0])
+    spec->retries = RETRIES_WITH_RESTART_FILES;
   g_variant_lookup (dictionary, "wait-for-hosts", "b", &spec->wait_for_hosts);
   if (!read_internet (spec, dictionary, tasks, error) || !inf_job_spec_validate (spec, error))
     return NULL;
@@ -230,8 +300,7 @@ inf_job_spec_to_dictionary (const InfJobSpec *spec)
     g_variant_dict_insert (&dict, "name", "s", spec->name);
   if (spec->to)
     g_variant_dict_insert (&dict, "to", "s", spec->to);
-  if (spec->replaces)
-    g_variant_dict_insert (&dict, "replace", "b", TRUE);
+  inf_job_spec_write_options (spec, &dict);
   g_variant_dict_insert (&dict, "nodes", "u", spec->nodes);
   g_variant_dict_insert (&dict, "slots", "u", spec->slots);
   g_variant_dict_insert (&dict, "memory-bytes", "t", spec->memory_bytes);

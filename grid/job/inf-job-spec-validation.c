@@ -10,49 +10,45 @@
 /* What a job's description may say. docs/jobs.md has the limits for people. */
 
 static gboolean
-validate_program (const InfJobSpec *spec, GError **error)
+validate_program (InfProgramKind kind, const char *program, GError **error)
 {
-  switch (spec->kind)
+  switch (kind)
     {
     case INF_PROGRAM_BUILTIN:
-      if (inf_job_name_is_safe (spec->program))
+      if (inf_job_name_is_safe (program))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no built-in task is called “%s”",
-                   spec->program);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no built-in task is called “%s”", program);
       return FALSE;
     case INF_PROGRAM_OWN:
-      if (g_path_is_absolute (spec->program) && strlen (spec->program) < 4096)
+      if (g_path_is_absolute (program) && strlen (program) < 4096)
         {
-          g_autofree char *base = g_path_get_basename (spec->program);
+          g_autofree char *base = g_path_get_basename (program);
           if (inf_job_name_is_safe (base))
             return TRUE;
         }
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "program “%s” is not the absolute path of a file with a plain name",
-                   spec->program);
+                   "program “%s” is not the absolute path of a file with a plain name", program);
       return FALSE;
     case INF_PROGRAM_INSTALLED:
-      if (inf_job_name_is_safe (spec->program))
+      if (inf_job_name_is_safe (program))
         return TRUE;
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s” can't be the name of an installed program: one word without '/'",
-                   spec->program);
+                   "“%s” can't be the name of an installed program: one word without '/'", program);
       return FALSE;
     default:
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of program %d",
-                   (int)spec->kind);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of program %d", (int)kind);
       return FALSE;
     }
 }
 
 static gboolean
-validate_args (const InfJobSpec *spec, GError **error)
+validate_args (const InfJobSpec *spec, char **args, GError **error)
 {
-  guint n_args = g_strv_length (spec->args);
+  guint n_args = g_strv_length (args);
   gsize size = 0;
 
   for (guint i = 0; i < n_args; i++)
-    size += strlen (spec->args[i]) + 1;
+    size += strlen (args[i]) + 1;
   for (char **variable = spec->env; *variable; variable++)
     size += strlen (*variable) + 1;
   if (n_args > INF_JOB_SPEC_MAX_ARGS || size > INF_JOB_SPEC_MAX_ARGS_BYTES)
@@ -153,16 +149,16 @@ validate_inputs (const InfJobSpec *spec, GError **error)
 }
 
 static gboolean
-validate_outputs (const InfJobSpec *spec, GError **error)
+validate_patterns (char **patterns, GError **error)
 {
-  if (g_strv_length (spec->outputs) > INF_JOB_SPEC_MAX_OUTPUTS)
+  if (g_strv_length (patterns) > INF_JOB_SPEC_MAX_OUTPUTS)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u output patterns; at most %d are taken", g_strv_length (spec->outputs),
+                   "%u output patterns; at most %d are taken", g_strv_length (patterns),
                    INF_JOB_SPEC_MAX_OUTPUTS);
       return FALSE;
     }
-  for (char **pattern = spec->outputs; *pattern; pattern++)
+  for (char **pattern = patterns; *pattern; pattern++)
     if (!**pattern || strlen (*pattern) > INF_JOB_PATH_MAX_BYTES)
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -183,6 +179,69 @@ validate_number (const char *what, guint64 value, guint64 min, guint64 max, GErr
                " to %" G_GUINT64_FORMAT,
                what, value, min, max);
   return FALSE;
+}
+
+static gboolean
+validate_commands (const InfJobSpec *spec, GError **error)
+{
+  if (!validate_number ("the number of further programs", spec->commands->len, 0,
+                        INF_JOB_SPEC_MAX_COMMANDS, error))
+    return FALSE;
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+
+      if (!validate_number ("the number of ranks", command->ranks, 1, INF_JOB_SPEC_MAX_RANKS, error)
+          || !validate_args (spec, command->args, error)
+          || (!g_str_equal (command->program, spec->program)
+              && !validate_program (INF_PROGRAM_OWN, command->program, error)))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+validate_ranks (const InfJobSpec *spec, GError **error)
+{
+  if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
+                        INF_JOB_SPEC_MAX_RANKS, error)
+      || !validate_number ("slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,
+                           INF_JOB_SPEC_MAX_SLOTS, error)
+      || !validate_number ("the number of nodes", spec->nodes, spec->slots > 0 ? 1 : 0,
+                           INF_JOB_SPEC_MAX_NODES, error))
+    return FALSE;
+  guint ranks = inf_job_spec_count_ranks (spec);
+  if (spec->slots > 0 && ranks > spec->nodes * spec->slots)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "%u ranks don't fit into %u × %u slots; leave out --slots", ranks, spec->nodes,
+                   spec->slots);
+      return FALSE;
+    }
+  if (spec->slots == 0 && ranks < spec->nodes)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "%u hosts are more than there are ranks; --slots leases them all the same",
+                   spec->nodes);
+      return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+validate_names (char **names, GError **error)
+{
+  if (!validate_number ("the number of named hosts", g_strv_length (names), 0,
+                        INF_JOB_SPEC_MAX_NODES, error))
+    return FALSE;
+  for (; *names; names++)
+    if (!**names || g_strv_contains ((const char *const *)names + 1, *names))
+      {
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                     "the name of a host is empty or is given twice: “%s”", *names);
+        return FALSE;
+      }
+  return TRUE;
 }
 
 /**
@@ -215,10 +274,18 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
                    spec->internet);
       return FALSE;
     }
-  return validate_program (spec, error) && validate_args (spec, error) && validate_env (spec, error)
-         && validate_inputs (spec, error) && validate_outputs (spec, error)
-         && validate_number ("the number of nodes", spec->nodes, 1, INF_JOB_SPEC_MAX_NODES, error)
-         && validate_number ("slots per node", spec->slots, 1, INF_JOB_SPEC_MAX_SLOTS, error)
+  if (spec->hosts[0] && spec->nodes > g_strv_length (spec->hosts))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%u hosts are asked for, and only %u named",
+                   spec->nodes, g_strv_length (spec->hosts));
+      return FALSE;
+    }
+  return validate_program (spec->kind, spec->program, error)
+         && validate_args (spec, spec->args, error) && validate_env (spec, error)
+         && validate_inputs (spec, error) && validate_patterns (spec->outputs, error)
+         && validate_patterns (spec->restart_files, error) && validate_commands (spec, error)
+         && validate_ranks (spec, error) && validate_names (spec->hosts, error)
+         && validate_names (spec->excluded, error)
          && validate_number ("the time limit in microseconds", spec->time_limit_us,
                              G_USEC_PER_SEC / 10, INF_JOB_SPEC_MAX_TIME_US, error)
          && validate_number ("the memory in bytes", spec->memory_bytes, 0, G_MAXINT64, error)

@@ -77,6 +77,16 @@ inf_job_input_free (InfJobInput *input)
   g_free (input);
 }
 
+static void
+command_free (gpointer data)
+{
+  InfJobCommand *command = data;
+
+  g_free (command->program);
+  g_strfreev (command->args);
+  g_free (command);
+}
+
 /**
  * inf_job_spec_new:
  * @kind: what @program names
@@ -96,6 +106,10 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
   spec->env = g_new0 (char *, 1);
   spec->outputs = g_new0 (char *, 1);
   spec->inputs = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_input_free);
+  spec->commands = g_ptr_array_new_with_free_func (command_free);
+  spec->hosts = g_new0 (char *, 1);
+  spec->excluded = g_new0 (char *, 1);
+  spec->restart_files = g_new0 (char *, 1);
   spec->nodes = 1;
   spec->slots = 1;
   spec->time_limit_us = INF_JOB_SPEC_DEFAULT_TIME_US;
@@ -119,6 +133,10 @@ inf_job_spec_unref (InfJobSpec *spec)
   g_strfreev (spec->env);
   g_ptr_array_unref (spec->inputs);
   g_strfreev (spec->outputs);
+  g_ptr_array_unref (spec->commands);
+  g_strfreev (spec->hosts);
+  g_strfreev (spec->excluded);
+  g_strfreev (spec->restart_files);
   g_free (spec->name);
   g_free (spec->to);
   g_free (spec->internet);
@@ -186,25 +204,71 @@ find_in_input (const InfJobInput *input, const char *path)
 }
 
 /**
- * inf_job_spec_program_name:
+ * inf_job_spec_find_place:
  * @spec: a valid spec
+ * @program: one of its programs
  *
  * Returns: (transfer full): what the program's file is called on the hosts, whatever the job is. An
  *   own one that is part of an input has its place there, and stays among its neighbours
  */
 char *
-inf_job_spec_program_name (const InfJobSpec *spec)
+inf_job_spec_find_place (const InfJobSpec *spec, const char *program)
 {
-  g_autofree char *name = g_path_get_basename (spec->program);
+  g_autofree char *name = g_path_get_basename (program);
 
-  for (guint i = 0; spec->kind == INF_PROGRAM_OWN && i < spec->inputs->len; i++)
+  for (guint i = 0; i < spec->inputs->len; i++)
     {
-      char *place = find_in_input (spec->inputs->pdata[i], spec->program);
+      char *place = find_in_input (spec->inputs->pdata[i], program);
       if (place && inf_job_path_is_safe (place))
         return place;
       g_free (place);
     }
   return make_safe (name, INF_JOB_NAME_MAX_BYTES);
+}
+
+/* Returns: (transfer full): inf_job_spec_find_place() of the first program */
+char *
+inf_job_spec_program_name (const InfJobSpec *spec)
+{
+  return inf_job_spec_find_place (spec, spec->program);
+}
+
+/**
+ * inf_job_spec_count_ranks:
+ * @spec: a valid spec
+ *
+ * Returns: how many processes the job begins with, of all its programs
+ */
+guint
+inf_job_spec_count_ranks (const InfJobSpec *spec)
+{
+  guint ranks = spec->ranks > 0 ? spec->ranks : spec->nodes * spec->slots;
+
+  for (guint i = 0; i < spec->commands->len; i++)
+    ranks += ((InfJobCommand *)spec->commands->pdata[i])->ranks;
+  return ranks;
+}
+
+static gboolean
+matches_any (char **patterns, const char *path)
+{
+  for (; *patterns; patterns++)
+    if (g_pattern_match_simple (*patterns, path))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_job_spec_is_restart_file:
+ * @spec: a spec
+ * @path: relative to /job
+ *
+ * Returns: whether the next attempt starts with what an attempt left there
+ */
+gboolean
+inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path)
+{
+  return matches_any (spec->restart_files, path);
 }
 
 /**
@@ -217,12 +281,8 @@ inf_job_spec_program_name (const InfJobSpec *spec)
 gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
-  if (!spec->outputs[0])
-    return TRUE;
-  for (char **pattern = spec->outputs; *pattern; pattern++)
-    if (g_pattern_match_simple (*pattern, path))
-      return TRUE;
-  return FALSE;
+  return !spec->outputs[0] || matches_any (spec->outputs, path)
+         || inf_job_spec_is_restart_file (spec, path);
 }
 
 static GVariant *
@@ -247,8 +307,7 @@ inf_job_spec_to_variant (const InfJobSpec *spec)
 
   if (spec->env[0])
     g_variant_dict_insert (&more, "env", "^as", spec->env);
-  if (spec->replaces)
-    g_variant_dict_insert (&more, "replace", "b", TRUE);
+  inf_job_spec_write_options (spec, &more);
   if (spec->needs_stdin)
     g_variant_dict_insert (&more, "needs-stdin", "b", TRUE);
   g_variant_builder_init (&inputs, G_VARIANT_TYPE ("a(ssayt)"));
@@ -376,7 +435,7 @@ inf_job_spec_from_variant (GVariant *value, GError **error)
                  &size_bytes, &spec->args, &inputs, &spec->outputs, &name, &to, &spec->nodes,
                  &spec->slots, &spec->memory_bytes, &spec->time_limit_us, &spec->max_price_ucredits,
                  &spec->retries, &spec->wait_for_hosts, &internet, &more);
-  g_variant_lookup (more, "replace", "b", &spec->replaces);
+  inf_job_spec_read_options (spec, more);
   g_variant_lookup (more, "needs-stdin", "b", &spec->needs_stdin);
   inf_job_spec_read_strv (more, "env", &spec->env);
   spec->kind = (InfProgramKind)kind;

@@ -21,6 +21,8 @@ G_BEGIN_DECLS
 #define INF_JOB_SPEC_MAX_OUTPUTS 64
 #define INF_JOB_SPEC_MAX_NODES 250
 #define INF_JOB_SPEC_MAX_SLOTS 1024
+#define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
+#define INF_JOB_SPEC_MAX_COMMANDS 16
 #define INF_JOB_SPEC_MAX_RETRIES 10
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
@@ -66,6 +68,21 @@ typedef struct
 } InfJobInput;
 
 /**
+ * InfJobCommand:
+ * @ranks: how many processes, from 1
+ * @program: an own executable's absolute path, or what the job's first program is
+ * @args: (array zero-terminated=1): what it is given
+ *
+ * A further program of a job: what follows a ":" for mpirun.
+ */
+typedef struct
+{
+  guint ranks;
+  char *program;
+  char **args;
+} InfJobCommand;
+
+/**
  * InfJobSpec:
  * @kind: what @program names
  * @program: a built-in's or an installed program's name, or an own executable's absolute path
@@ -79,8 +96,14 @@ typedef struct
  * @to: (nullable): an absolute directory that the outputs are copied to as well, once the job is
  * over
  * @replaces: whether files that are there already are replaced by them
- * @nodes: how many hosts, from 1
- * @slots: slots per host, from 1
+ * @ranks: how many processes of @program; 0: one in each slot
+ * @commands: (element-type InfJobCommand): further programs, whose ranks follow; only with @ranks
+ * @nodes: how many hosts; 0, only without @slots: as few as have room for the ranks
+ * @slots: slots per host; 0, only with @ranks: one for each rank that the host gets
+ * @hosts: (array zero-terminated=1): names of the only hosts to be used, in order; empty: any
+ * @excluded: (array zero-terminated=1): names of hosts not to be used
+ * @restart_files: (array zero-terminated=1): patterns as @outputs, of what an attempt leaves to the
+ *   next
  * @memory_bytes: memory per host; 0: the slots' share of what the host lends
  * @time_limit_us: how long the program may run
  * @max_price_ucredits: the highest price per node·second taken; 0: any
@@ -106,8 +129,13 @@ typedef struct
   char *name;
   char *to;
   gboolean replaces;
+  guint ranks;
+  GPtrArray *commands;
   guint nodes;
   guint slots;
+  char **hosts;
+  char **excluded;
+  char **restart_files;
   guint64 memory_bytes;
   guint64 time_limit_us;
   guint64 max_price_ucredits;
@@ -129,6 +157,9 @@ void inf_job_spec_unref (InfJobSpec *spec);
 
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 char *inf_job_spec_program_name (const InfJobSpec *spec);
+char *inf_job_spec_find_place (const InfJobSpec *spec, const char *program);
+guint inf_job_spec_count_ranks (const InfJobSpec *spec);
+gboolean inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 InfJobInput *inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path);
 
@@ -142,6 +173,8 @@ GVariant *inf_job_spec_to_variant (const InfJobSpec *spec);
 InfJobSpec *inf_job_spec_from_variant (GVariant *value, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
 const char *inf_job_spec_get_key_type (const char *name);
+void inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict);
+void inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary);
 void inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv);
 InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *tasks,
                                           GError **error);

@@ -36,6 +36,13 @@ static const char *const versions[] = {
   "CREATE TABLE parts ("
   "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
   "  statement BLOB NOT NULL, PRIMARY KEY (job, host));",
+  /* a host may bring something home in each attempt */
+  "CREATE TABLE new_parts ("
+  "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
+  "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));"
+  "INSERT INTO new_parts SELECT * FROM parts;"
+  "DROP TABLE parts;"
+  "ALTER TABLE new_parts RENAME TO parts;",
   NULL,
 };
 
@@ -494,7 +501,7 @@ inf_job_part_free (InfJobPart *part)
  * @part: what a host brought home
  * @error: as inf_db_fail()
  *
- * Replaces what the same host brought home for the same job before. It is forgotten when the job is
+ * Replaces what the same host brought home in the same round before. It is forgotten when the job is
  * put that is over and kept.
  *
  * Returns: whether it was written
@@ -554,4 +561,59 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
         g_warning ("the list of what a host brought home for job %s is damaged", part->job_id);
     }
   return NULL;
+}
+
+/**
+ * inf_job_part_find_host:
+ * @part: what a host brought home
+ * @hosts: (element-type InfJobHost): of its job
+ *
+ * Returns: (transfer none) (nullable): that host, as it was in that round
+ */
+const InfJobHost *
+inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      if (host->round == part->round && inf_peer_id_equal (&host->peer_id, &part->host))
+        return host;
+    }
+  return NULL;
+}
+
+static int
+compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
+{
+  const InfJobPart *left = *(const InfJobPart *const *)a, *right = *(const InfJobPart *const *)b;
+
+  if (left->round != right->round)
+    return left->round > right->round ? -1 : 1;
+  const InfJobHost *one = inf_job_part_find_host (left, hosts);
+  const InfJobHost *other = inf_job_part_find_host (right, hosts);
+  return (one ? (int)one->index : 0) - (other ? (int)other->index : 0);
+}
+
+/**
+ * inf_job_store_list_earlier_parts:
+ * @store: a store
+ * @job: a job
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): what the attempts brought home
+ * that the present one continues: the latest first, and of each rank 0's host first. Nothing for a
+ * job without restart files, which begins anew
+ */
+GPtrArray *
+inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
+{
+  if (!inf_job_get_spec (job)->restart_files[0])
+    return g_ptr_array_new ();
+  GPtrArray *parts = inf_job_store_list_parts (store, inf_job_get_id_text (job), error);
+  if (!parts)
+    return NULL;
+  g_ptr_array_sort_with_data (parts, compare_parts, inf_job_get_past_hosts (job));
+  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round == inf_job_get_round (job))
+    g_ptr_array_remove_index (parts, 0);
+  return parts;
 }

@@ -38,6 +38,7 @@ typedef struct
   GBytes *statement;
 } InfJobPart;
 
+const InfJobHost *inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts);
 void inf_job_part_free (InfJobPart *part);
 
 InfJobStore *inf_job_store_open (const char *path, GError **error);
@@ -51,6 +52,7 @@ InfJobRows *inf_job_store_select (InfJobStore *store, const char *filter, guint 
                                   guint *ret_total, GError **error);
 gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
+GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);

@@ -5,6 +5,16 @@
 
 #include <string.h>
 
+static guint
+count_ranks (const InfLaunch *launch)
+{
+  guint n_ranks = launch->n_ranks;
+
+  for (guint i = 0; i < launch->n_further; i++)
+    n_ranks += launch->further[i].n_ranks;
+  return n_ranks;
+}
+
 static gboolean
 check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
 {
@@ -23,11 +33,11 @@ check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
         }
       n_slots += host->n_slots;
     }
-  if (launch->n_hosts == 0 || launch->n_ranks > n_slots)
+  if (launch->n_hosts == 0 || count_ranks (launch) > n_slots)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u ranks don't fit on %u hosts with %u slots", launch->n_ranks, launch->n_hosts,
-                   n_slots);
+                   "%u ranks don't fit on %u hosts with %u slots", count_ranks (launch),
+                   launch->n_hosts, n_slots);
       return FALSE;
     }
   *ret_n_slots = n_slots;
@@ -35,10 +45,8 @@ check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
 }
 
 static gboolean
-check_program (const InfLaunch *launch, GError **error)
+check_program (const char *program, GError **error)
 {
-  const char *program = launch->program;
-
   if (program && *program && *program != '-'
       && (g_path_is_absolute (program) || !strchr (program, '/')))
     return TRUE;
@@ -69,6 +77,43 @@ host_list (const InfLaunch *launch)
   return g_string_free (list, FALSE);
 }
 
+/* To mpiexec a lone ":" begins another program, and nothing escapes it: a shell puts it back among
+ * the arguments. Its script has numbers of parameters only, no word of anybody's. */
+static void
+add_colon_restorer (GPtrArray *argv, const char *const *args)
+{
+  g_autoptr (GString) script = g_string_new ("exec \"$0\"");
+
+  for (guint n_passed = 0; *args; args++)
+    if (g_str_equal (*args, ":"))
+      g_string_append (script, " :");
+    else
+      g_string_append_printf (script, " \"${%u}\"", ++n_passed);
+  add (argv, "/bin/sh", NULL);
+  add (argv, "-c", script->str);
+}
+
+static gboolean
+add_command (GPtrArray *argv, const InfLaunchCommand *command, const char *const *env,
+             GError **error)
+{
+  g_autofree char *n_ranks = g_strdup_printf ("%u", command->n_ranks);
+
+  if (!check_program (command->program, error))
+    return FALSE;
+  add (argv, "-np", n_ranks);
+  add (argv, "--wdir", INF_SANDBOX_JOB_DIR);
+  for (; env && *env; env++)
+    add (argv, "-x", *env);
+  if (command->args && g_strv_contains (command->args, ":"))
+    add_colon_restorer (argv, command->args);
+  add (argv, command->program, NULL);
+  for (const char *const *each = command->args; each && *each; each++)
+    if (!g_str_equal (*each, ":"))
+      add (argv, *each, NULL);
+  return TRUE;
+}
+
 /**
  * inf_launch_argv:
  * @launch: what to run where
@@ -85,22 +130,28 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
   g_autoptr (GPtrArray) argv = NULL;
   guint n_slots = 0;
 
-  if (!check_hosts (launch, &n_slots, error) || !check_program (launch, error))
+  if (!check_hosts (launch, &n_slots, error))
     return NULL;
-  argv = g_ptr_array_new ();
+  argv = g_ptr_array_new_with_free_func (g_free);
   g_autofree char *hosts = host_list (launch);
-  g_autofree char *n_ranks = g_strdup_printf ("%u", launch->n_ranks ? launch->n_ranks : n_slots);
+  const InfLaunchCommand first
+      = { launch->n_ranks ? launch->n_ranks : n_slots, launch->program, launch->args };
   add (argv, "mpiexec", "--leave-session-attached");
   /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
   add (argv, "--bind-to", "none");
+  /* Filling one host after the other would leave the last without a rank. */
+  if (launch->n_ranks > 0
+      && count_ranks (launch) <= n_slots - launch->hosts[launch->n_hosts - 1].n_slots)
+    add (argv, "--map-by", "node");
   add (argv, "--host", hosts);
-  add (argv, "-np", n_ranks);
-  add (argv, "--wdir", INF_SANDBOX_JOB_DIR);
-  for (const char *const *each = launch->env; each && *each; each++)
-    add (argv, "-x", *each);
-  add (argv, launch->program, NULL);
-  for (const char *const *each = launch->args; each && *each; each++)
-    add (argv, *each, NULL);
+  if (!add_command (argv, &first, launch->env, error))
+    return NULL;
+  for (guint i = 0; i < launch->n_further; i++)
+    {
+      add (argv, ":", NULL);
+      if (!add_command (argv, &launch->further[i], launch->env, error))
+        return NULL;
+    }
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
 }

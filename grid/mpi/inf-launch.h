@@ -16,6 +16,18 @@ typedef struct
 } InfLaunchHost;
 
 /**
+ * InfLaunchCommand:
+ *
+ * A further program; the fields are as in #InfLaunch, but @n_ranks is not 0.
+ */
+typedef struct
+{
+  guint n_ranks;
+  const char *program;
+  const char *const *args;
+} InfLaunchCommand;
+
+/**
  * InfLaunch:
  * @hosts: (array length=n_hosts): in the order in which ranks are placed
  * @n_hosts: at least one
@@ -23,6 +35,8 @@ typedef struct
  * @program: absolute path inside the sandbox, or the bare name of an installed program
  * @args: (nullable) (array zero-terminated=1): its arguments
  * @env: (nullable) (array zero-terminated=1): NAME=VALUE, set for every rank
+ * @further: (array length=n_further): programs whose ranks follow
+ * @n_further: their number
  */
 typedef struct
 {
@@ -32,6 +46,8 @@ typedef struct
   const char *program;
   const char *const *args;
   const char *const *env;
+  const InfLaunchCommand *further;
+  guint n_further;
 } InfLaunch;
 
 char **inf_launch_argv (const InfLaunch *launch, GError **error);

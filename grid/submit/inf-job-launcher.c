@@ -193,13 +193,28 @@ make_env (const InfJobSpec *spec)
   return g_strv_builder_end (builder);
 }
 
+/* One's own program lies among its files, where it finds what it needs. */
+static char *
+find_on_hosts (const InfJobSpec *spec, const char *program)
+{
+  g_autofree char *place = inf_job_spec_find_place (spec, program);
+
+  if (g_path_is_absolute (program))
+    return g_build_filename (INF_SANDBOX_JOB_DIR, place, NULL);
+  return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
+                                             : g_build_filename ("/app", place, NULL);
+}
+
 static char **
-launch_argv (InfJobLauncher *self, const char *program, GError **error)
+launch_argv (InfJobLauncher *self, GError **error)
 {
   InfJobSpec *spec = inf_job_get_spec (self->job);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autofree InfLaunchHost *launch_hosts = g_new0 (InfLaunchHost, hosts->len);
   g_auto (GStrv) env = make_env (spec);
+  g_autofree char *program = find_on_hosts (spec, spec->program);
+  g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 1);
+  InfLaunchCommand further[INF_JOB_SPEC_MAX_COMMANDS];
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -207,12 +222,22 @@ launch_argv (InfJobLauncher *self, const char *program, GError **error)
       launch_hosts[i].index = host->index;
       launch_hosts[i].n_slots = host->slots;
     }
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+      paths[i] = find_on_hosts (spec, command->program);
+      further[i]
+          = (InfLaunchCommand){ command->ranks, paths[i], (const char *const *)command->args };
+    }
   InfLaunch launch = {
     .hosts = launch_hosts,
     .n_hosts = hosts->len,
+    .n_ranks = spec->ranks,
     .program = program,
     .args = (const char *const *)spec->args,
     .env = (const char *const *)env,
+    .further = further,
+    .n_further = spec->commands->len,
   };
   return inf_launch_argv (&launch, error);
 }
@@ -309,20 +334,18 @@ close_if_open (int fd)
 /**
  * inf_job_launcher_run_async:
  * @launcher: a prepared launcher
- * @program: absolute path of the program in the hosts' sandboxes, or an installed program's name
  * @stdin_fd: (transfer full): what rank 0 reads as its standard input; -1 for nothing
  * @cancellable: (nullable): gives up waiting; inf_job_launcher_stop_async() ends the program
  * @callback: when mpiexec has ended and its output was read
  * @user_data: for @callback
  */
 void
-inf_job_launcher_run_async (InfJobLauncher *launcher, const char *program, int stdin_fd,
-                            GCancellable *cancellable, GAsyncReadyCallback callback,
-                            gpointer user_data)
+inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
+                            GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (launcher, cancellable, callback, user_data);
   GError *error = NULL;
-  g_auto (GStrv) argv = launch_argv (launcher, program, &error);
+  g_auto (GStrv) argv = launch_argv (launcher, &error);
   int pipe_fds[2];
 
   if (!argv || !g_unix_open_pipe (pipe_fds, FD_CLOEXEC, &error))

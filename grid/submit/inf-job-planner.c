@@ -81,6 +81,9 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec, cons
   InfPlanRequest request = {
     .nodes = spec->nodes,
     .slots_per_node = spec->slots,
+    .ranks = inf_job_spec_count_ranks (spec),
+    .hosts = (const char *const *)spec->hosts,
+    .excluded = (const char *const *)spec->excluded,
     .memory_bytes = spec->memory_bytes,
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,

@@ -333,14 +333,23 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 {
   InfJobSpec *spec = inf_job_get_spec (runner->job);
   g_autofree char *path = NULL;
+  GError *error = NULL;
+  g_autoptr (GPtrArray) earlier
+      = inf_job_store_list_earlier_parts (runner->context->job_store, runner->job, &error);
 
+  if (!earlier)
+    {
+      inf_job_answer_later (inf_job_answer_new (runner, action->round, NULL),
+                            INF_JOB_EVENT_STAGE_FAILED, error);
+      return;
+    }
   runner->participants = list_participants (runner);
   if (spec->kind == INF_PROGRAM_BUILTIN)
     path = inf_paths_helper (spec->program);
   else if (spec->kind == INF_PROGRAM_OWN)
     path = g_strdup (spec->program);
   inf_job_runner_watch_hashing (runner, inf_copy_new ());
-  inf_job_stager_hash_async (runner->context->store, spec, path, runner->hashing,
+  inf_job_stager_hash_async (runner->context->store, spec, path, earlier, runner->hashing,
                              runner->cancellable, on_hashed,
                              inf_job_answer_new (runner, action->round, NULL));
 }

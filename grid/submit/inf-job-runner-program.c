@@ -391,15 +391,8 @@ open_stdin (InfJobRunner *self, int *ret_fd, GError **error)
 static void
 run_program (InfJobRunner *self)
 {
-  InfJobSpec *spec = inf_job_get_spec (self->job);
   g_autoptr (GError) error = NULL;
   int stdin_fd = -1;
-  g_autofree char *name = inf_job_spec_program_name (spec);
-  /* one's own lies among its files, where it finds what it needs */
-  const char *dir = spec->kind == INF_PROGRAM_OWN ? INF_SANDBOX_JOB_DIR : "/app";
-  g_autofree char *program = spec->kind == INF_PROGRAM_INSTALLED
-                                 ? g_strdup (spec->program)
-                                 : g_build_filename (dir, name, NULL);
 
   self->launch_is_wanted = FALSE;
   if (!open_stdin (self, &stdin_fd, &error))
@@ -408,7 +401,7 @@ run_program (InfJobRunner *self)
       return;
     }
   self->program_is_running = TRUE;
-  inf_job_launcher_run_async (self->launcher, program, stdin_fd, NULL, on_program_ended,
+  inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
                               inf_job_answer_new (self, inf_job_get_round (self->job), NULL));
 }
 

@@ -4,6 +4,7 @@
 #include "grid/job/inf-job-name.h"
 #include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/job/inf-job-store.h"
 
 #include <errno.h>
 #include <string.h>
@@ -20,6 +21,7 @@ typedef struct
   InfJobSpec *spec;
   char *program_path;  /* NULL for an installed one */
   char *program_place; /* where an own program lies in /job; NULL for others */
+  GPtrArray *earlier;  /* of InfJobPart; or NULL */
   InfCopy *copy;
   GCancellable *cancellable;
   InfJobObject program;
@@ -45,6 +47,7 @@ hashing_free (Hashing *hashing)
   inf_store_unref (hashing->store);
   inf_job_spec_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
+  g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
   g_free (hashing->program_path);
   g_free (hashing->program_place);
   g_free (hashing);
@@ -188,6 +191,48 @@ add_entry (Hashing *hashing, const char *source, const char *place, const char *
 }
 
 static gboolean
+add_further_program (Hashing *hashing, const char *path, GError **error)
+{
+  g_autofree char *place = inf_job_spec_find_place (hashing->spec, path);
+  const InfListedFile *there = g_hash_table_lookup (hashing->places, place);
+  InfJobObject object;
+
+  if (g_str_equal (path, hashing->spec->program) || (there && there->kind == INF_LISTED_LINK))
+    return TRUE;
+  if (!there)
+    return add_entry (hashing, path, place, "", error);
+  if (!hash_file (hashing, path, &object, error))
+    return FALSE;
+  if (memcmp (object.sha256, there->object.sha256, sizeof object.sha256) == 0)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "%s and another file would both be “%s” for the program; rename one of them", path,
+               place);
+  return FALSE;
+}
+
+/* They are in the store until the job is over, and take the place of inputs. */
+static gboolean
+add_restart_files (Hashing *hashing, const InfJobPart *part, GError **error)
+{
+  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+
+  for (guint i = 0; outputs && i < outputs->files->len; i++)
+    {
+      const InfListedFile *left = outputs->files->pdata[i];
+
+      if (!inf_job_spec_is_restart_file (hashing->spec, left->path)
+          || g_strcmp0 (left->path, hashing->program_place) == 0)
+        continue;
+      InfListedFile *file = take_place (hashing, left->path, left->kind);
+      file->mode = left->mode;
+      file->target = g_strdup (left->target);
+      file->object = left->object;
+    }
+  return outputs != NULL;
+}
+
+static gboolean
 hash_all (Hashing *hashing, GError **error)
 {
   InfStagedFiles *staged = hashing->staged;
@@ -201,6 +246,15 @@ hash_all (Hashing *hashing, GError **error)
       if (!add_entry (hashing, input->path, input->name, "", error))
         return FALSE;
     }
+  for (guint i = 0; i < hashing->spec->commands->len; i++)
+    {
+      const InfJobCommand *command = hashing->spec->commands->pdata[i];
+      if (!add_further_program (hashing, command->program, error))
+        return FALSE;
+    }
+  for (guint i = hashing->earlier ? hashing->earlier->len : 0; i > 0; i--)
+    if (!add_restart_files (hashing, hashing->earlier->pdata[i - 1], error))
+      return FALSE;
   return !inf_lease_prepare_needs_list (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
 }
@@ -221,6 +275,7 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
  * @store: where the files go
  * @spec: whose inputs are read, and whose program's object inf_job_stager_hash_finish() fills in
  * @program_path: (nullable): the program to be staged; %NULL for an installed one
+ * @earlier: (nullable) (element-type InfJobPart): of inf_job_store_list_earlier_parts()
  * @copy: told how far it is
  * @cancellable: (nullable): gives up between two files
  * @callback: when all are in the store
@@ -228,8 +283,8 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
  */
 void
 inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, const char *program_path,
-                           InfCopy *copy, GCancellable *cancellable, GAsyncReadyCallback callback,
-                           gpointer user_data)
+                           GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
+                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
   Hashing *hashing = g_new0 (Hashing, 1);
@@ -239,6 +294,7 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, const char *progra
   hashing->program_path = g_strdup (program_path);
   if (spec->kind == INF_PROGRAM_OWN)
     hashing->program_place = inf_job_spec_program_name (spec);
+  hashing->earlier = earlier ? g_ptr_array_ref (earlier) : NULL;
   hashing->copy = inf_copy_ref (copy);
   hashing->cancellable = cancellable; /* the task's */
   hashing->staged = g_new0 (InfStagedFiles, 1);

@@ -23,7 +23,7 @@ typedef struct
 } InfStagedFiles;
 
 void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, const char *program_path,
-                                InfCopy *copy, GCancellable *cancellable,
+                                GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
                                 GAsyncReadyCallback callback, gpointer user_data);
 InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error);
 

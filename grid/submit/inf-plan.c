@@ -3,6 +3,7 @@
 #include "common/inf-name-list.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
+#include "grid/job/inf-job-spec.h"
 
 #include <string.h>
 
@@ -102,6 +103,8 @@ find_machine_obstacle (const InfPlanRequest *request, const InfPlanCandidate *ca
 static Obstacle
 find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
+  guint slots = MAX (request->slots_per_node, 1);
+
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     {
       g_autofree char *price = inf_ucredits_to_text ((gint64)price_of (candidate));
@@ -111,13 +114,13 @@ find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *c
           g_variant_new_parsed ("{'code': <'too-expensive'>, 'price': <%t>, 'most': <%t>}",
                                 price_of (candidate), request->max_price_ucredits));
     }
-  if (candidate->slots_free < request->slots_per_node)
+  if (candidate->slots_free < slots)
     return obstacle_of (
         g_strdup_printf ("%u of %u slots free, %u asked", candidate->slots_free,
-                         candidate->slots_total, request->slots_per_node),
+                         candidate->slots_total, slots),
         g_variant_new_parsed (
             "{'code': <'too-few-slots'>, 'free': <%u>, 'total': <%u>, 'asked': <%u>}",
-            candidate->slots_free, candidate->slots_total, request->slots_per_node));
+            candidate->slots_free, candidate->slots_total, slots));
   if (candidate->memory_bytes > 0 && candidate->memory_bytes < request->memory_bytes)
     return obstacle_of (
         g_strdup_printf ("%" G_GUINT64_FORMAT " MiB of memory, %" G_GUINT64_FORMAT " asked",
@@ -130,6 +133,8 @@ find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *c
 static Obstacle
 find_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
+  if (request->excluded && g_strv_contains (request->excluded, candidate->name))
+    return obstacle_of (g_strdup ("excluded"), cause_of ("excluded"));
   if (candidate->exclusion)
     return obstacle_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
   if (!candidate->is_alive)
@@ -191,29 +196,63 @@ compare_rejections (gconstpointer a, gconstpointer b)
   return order != 0 ? order : inf_peer_id_compare (&left->id, &right->id);
 }
 
+static void
+reject (GPtrArray *rejections, const InfPlanCandidate *candidate, Obstacle obstacle)
+{
+  InfPlanRejection *rejection = g_new0 (InfPlanRejection, 1);
+
+  rejection->id = candidate->id;
+  rejection->name = g_strdup (candidate->name);
+  rejection->reason = obstacle.reason;
+  rejection->cause = obstacle.cause;
+  g_ptr_array_add (rejections, rejection);
+}
+
+/* Returns: (transfer container): the candidates that come into question, the preferred ones first
+ */
+static GPtrArray *
+line_up (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates,
+         GPtrArray *rejections)
+{
+  GPtrArray *line = g_ptr_array_new ();
+
+  if (!request->hosts || !request->hosts[0])
+    {
+      for (guint i = 0; i < n_candidates; i++)
+        g_ptr_array_add (line, (gpointer)&candidates[i]);
+      g_ptr_array_sort (line, compare_candidates);
+      return line;
+    }
+  for (const char *const *name = request->hosts; *name; name++)
+    {
+      guint n_before = line->len;
+
+      for (guint i = 0; i < n_candidates; i++)
+        if (g_str_equal (candidates[i].name, *name))
+          g_ptr_array_add (line, (gpointer)&candidates[i]);
+      if (line->len == n_before)
+        reject (rejections, &(InfPlanCandidate){ .name = *name },
+                obstacle_of (g_strdup ("no member has this name"), cause_of ("unknown-host")));
+    }
+  return line;
+}
+
 /* Returns: (transfer container): the candidates that can serve; the others go to @rejections */
 static GPtrArray *
 sift (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates,
       GPtrArray *rejections)
 {
+  g_autoptr (GPtrArray) line = line_up (request, candidates, n_candidates, rejections);
   GPtrArray *usable = g_ptr_array_new ();
 
-  for (guint i = 0; i < n_candidates; i++)
+  for (guint i = 0; i < line->len; i++)
     {
-      Obstacle obstacle = find_obstacle (request, &candidates[i]);
-      if (!obstacle.reason)
-        {
-          g_ptr_array_add (usable, (gpointer)&candidates[i]);
-          continue;
-        }
-      InfPlanRejection *rejection = g_new0 (InfPlanRejection, 1);
-      rejection->id = candidates[i].id;
-      rejection->name = g_strdup (candidates[i].name);
-      rejection->reason = obstacle.reason;
-      rejection->cause = obstacle.cause;
-      g_ptr_array_add (rejections, rejection);
+      Obstacle obstacle = find_obstacle (request, line->pdata[i]);
+      if (obstacle.reason)
+        reject (rejections, line->pdata[i], obstacle);
+      else
+        g_ptr_array_add (usable, line->pdata[i]);
     }
-  g_ptr_array_sort (usable, compare_candidates);
   g_ptr_array_sort (rejections, compare_rejections);
   return usable;
 }
@@ -226,15 +265,11 @@ find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *
 {
   InfPlanRequest eased = *request;
 
-  for (eased.slots_per_node--; eased.slots_per_node > 0; eased.slots_per_node--)
+  while (eased.slots_per_node-- > 1)
     {
-      guint n_usable = 0;
-      for (guint i = 0; i < n_candidates; i++)
-        {
-          g_auto (Obstacle) obstacle = find_obstacle (&eased, &candidates[i]);
-          n_usable += obstacle.reason == NULL;
-        }
-      if (n_usable >= request->nodes)
+      g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
+      g_autoptr (GPtrArray) usable = sift (&eased, candidates, n_candidates, rejections);
+      if (usable->len >= request->nodes)
         return eased.slots_per_node;
     }
   return 0;
@@ -250,6 +285,7 @@ find_price_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate
 
   eased.max_price_ucredits = 0;
   g_autoptr (GPtrArray) usable = sift (&eased, candidates, n_candidates, rejections);
+  g_ptr_array_sort (usable, compare_candidates);
   return usable->len < request->nodes ? 0 : price_of (usable->pdata[request->nodes - 1]);
 }
 
@@ -317,6 +353,8 @@ append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *reques
       advise (cause, "nodes", n_usable);
       g_string_append_printf (text, "; try --nodes %u", n_usable);
     }
+  else if (request->hosts && request->hosts[0])
+    g_string_append (text, "; “infinity peers” lists the hosts");
   else
     g_string_append (text, "; start hosting on more machines: infinity host start");
 }
@@ -359,6 +397,102 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
   plan->code = INF_ERROR_NO_HOSTS;
   plan->reason = g_string_free (text, FALSE);
   plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
+}
+
+static void
+explain_missing_slots (InfPlan *plan, const InfPlanRequest *request, guint n_slots)
+{
+  g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
+  GString *text = g_string_new (NULL);
+
+  g_variant_dict_insert (&cause, "code", "s", "too-many-ranks");
+  g_variant_dict_insert (&cause, "found", "u", n_slots);
+  g_variant_dict_insert (&cause, "asked", "u", request->ranks);
+  g_string_append_printf (text, "%u of %u slots found", n_slots, request->ranks);
+  append_rejections (text, &cause, plan->rejections);
+  g_string_append_printf (text, "; try -n %u", n_slots);
+  plan->code = INF_ERROR_NO_HOSTS;
+  plan->reason = g_string_free (text, FALSE);
+  plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
+}
+
+static void
+add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
+{
+  InfPlanHost *host = g_new0 (InfPlanHost, 1);
+
+  host->id = candidate->id;
+  host->name = g_strdup (candidate->name);
+  host->slots = slots;
+  host->price_ucredits = price_of (candidate);
+  g_ptr_array_add (plan->hosts, host);
+}
+
+static guint
+room_of (const InfPlanCandidate *candidate)
+{
+  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
+}
+
+static int
+compare_room (gconstpointer a, gconstpointer b)
+{
+  return compare_numbers (room_of (*(const InfPlanCandidate *const *)b),
+                          room_of (*(const InfPlanCandidate *const *)a));
+}
+
+static guint
+room_of_first (GPtrArray *candidates, guint n)
+{
+  guint room = 0;
+
+  for (guint i = 0; i < MIN (n, candidates->len); i++)
+    room += room_of (candidates->pdata[i]);
+  return room;
+}
+
+/* The largest hosts say how few will do. Of so many, a preferred one is taken whenever the largest
+ * of the rest still have room for the remaining ranks. */
+static void
+spread_ranks (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable)
+{
+  g_autoptr (GPtrArray) largest = g_ptr_array_copy (usable, NULL, NULL);
+  g_autoptr (GPtrArray) chosen = g_ptr_array_new ();
+  guint nodes = request->nodes, room;
+
+  g_ptr_array_sort (largest, compare_room);
+  room = room_of_first (largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
+  if (room < request->ranks)
+    {
+      explain_missing_slots (plan, request, room);
+      return;
+    }
+  while (room_of_first (largest, nodes) < request->ranks)
+    nodes++;
+
+  room = 0;
+  for (guint i = 0; chosen->len < nodes; i++)
+    {
+      InfPlanCandidate *candidate = usable->pdata[i];
+
+      g_ptr_array_remove (largest, candidate);
+      if (room + room_of (candidate) + room_of_first (largest, nodes - chosen->len - 1)
+          < request->ranks)
+        continue;
+      room += room_of (candidate);
+      g_ptr_array_add (chosen, candidate);
+      add_host (plan, candidate, 0);
+    }
+
+  for (guint i = 0, n_placed = 0; n_placed < request->ranks; i = (i + 1) % nodes)
+    {
+      InfPlanHost *host = plan->hosts->pdata[i];
+
+      if (host->slots == room_of (chosen->pdata[i]))
+        continue;
+      host->slots++;
+      n_placed++;
+    }
 }
 
 static guint64
@@ -459,22 +593,17 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
       return plan;
     }
   g_autoptr (GPtrArray) usable = sift (request, candidates, n_candidates, plan->rejections);
-  if (usable->len < request->nodes)
-    {
-      explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
-      return plan;
-    }
-  for (guint i = 0; i < request->nodes; i++)
-    {
-      const InfPlanCandidate *candidate = g_ptr_array_index (usable, i);
-      InfPlanHost *host = g_new0 (InfPlanHost, 1);
-      host->id = candidate->id;
-      host->name = g_strdup (candidate->name);
-      host->slots = request->slots_per_node;
-      host->price_ucredits = price_of (candidate);
-      g_ptr_array_add (plan->hosts, host);
-    }
-  fund (plan, request);
+  InfPlanRequest least = *request;
+  least.nodes = MAX (request->nodes, 1);
+  if (usable->len < least.nodes)
+    explain_missing_hosts (plan, &least, candidates, n_candidates, usable->len);
+  else if (request->slots_per_node == 0)
+    spread_ranks (plan, request, usable);
+  else
+    for (guint i = 0; i < request->nodes; i++)
+      add_host (plan, usable->pdata[i], request->slots_per_node);
+  if (inf_plan_is_possible (plan))
+    fund (plan, request);
   return plan;
 }
 

@@ -58,8 +58,12 @@ typedef struct
 
 /**
  * InfPlanRequest:
- * @nodes: hosts wanted, from 1
- * @slots_per_node: ranks on each, from 1
+ * @nodes: hosts wanted; 0, only without @slots_per_node: as few as have room for @ranks
+ * @slots_per_node: slots on each; 0: @ranks are spread over the hosts as evenly as they fit
+ * @ranks: slots on all together; counts only without @slots_per_node
+ * @hosts: (nullable) (array zero-terminated=1): names of the only hosts to be used, in the order in
+ *   which they are preferred; empty: any
+ * @excluded: (nullable) (array zero-terminated=1): names of hosts not to be used
  * @memory_bytes: memory on each; 0: any
  * @time_limit_us: how long the program may run, above 0
  * @max_price_ucredits: per node·second; 0: any
@@ -74,6 +78,9 @@ typedef struct
 {
   guint nodes;
   guint slots_per_node;
+  guint ranks;
+  const char *const *hosts;
+  const char *const *excluded;
   guint64 memory_bytes;
   gint64 time_limit_us;
   guint64 max_price_ucredits;

@@ -102,7 +102,7 @@ test_arguments_are_passed_on (Fixture *fixture, gconstpointer data)
   g_autofree char *spec = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
-  run = inf_cli_run (fixture->dir, "run", "-n", "3", "hello", "--nodes", "9", "-q", "--", "--json",
+  run = inf_cli_run (fixture->dir, "run", "-N", "3", "hello", "--nodes", "9", "-q", "--", "--json",
                      "--input", "x", NULL);
   g_assert_cmpint (run->status, ==, 0);
   spec = g_variant_print (fixture->fake->spec, FALSE);

@@ -36,6 +36,7 @@ system_tests = {
   'inf-discovery': [],
   'inf-files': [],
   'inf-folders': [],
+  'inf-habits': [],
   'inf-hostile': [],
   'inf-http': [],
   'inf-internet': [declare_dependency(

@@ -66,8 +66,8 @@ hash (Fixture *fixture, const char *program, GCancellable *cancellable, GError *
 {
   g_autoptr (InfCopy) copy = inf_copy_new ();
 
-  inf_job_stager_hash_async (fixture->store, fixture->spec, program, copy, cancellable, on_hashed,
-                             fixture);
+  inf_job_stager_hash_async (fixture->store, fixture->spec, program, NULL, copy, cancellable,
+                             on_hashed, fixture);
   while (!fixture->result)
     g_main_context_iteration (NULL, TRUE);
   return inf_job_stager_hash_finish (fixture->result, error);

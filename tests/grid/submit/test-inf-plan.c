@@ -352,6 +352,50 @@ test_enormous_prices_do_not_overflow (void)
   g_assert_cmpuint (plan->worst_case_ucredits, ==, (guint64)G_MAXINT64);
 }
 
+/* ash is the cheapest and has 2 slots, elm 4, oak is the dearest and has 8. */
+static void
+assert_planned (InfPlanRequest request, const char *expected)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("elm", 2), candidate ("oak", 3) };
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
+    peers[i].price_ucredits = peers[i].slots_free = peers[i].slots_total = 2u << i;
+  request.time_limit_us = G_USEC_PER_SEC;
+  request.balance_ucredits = 1000;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
+  for (guint i = 0; i < plan->hosts->len; i++)
+    {
+      const InfPlanHost *host = plan->hosts->pdata[i];
+      g_string_append_printf (text, "%s%s:%u", i ? " " : "", host->name, host->slots);
+    }
+  g_assert_cmpstr (plan->reason ? plan->reason : text->str, ==, expected);
+}
+
+static void
+test_ranks_go_to_few_and_cheap_hosts (void)
+{
+  assert_planned ((InfPlanRequest){ .ranks = 2 }, "ash:2");
+  assert_planned ((InfPlanRequest){ .ranks = 3 }, "elm:3");
+  assert_planned ((InfPlanRequest){ .ranks = 9 }, "ash:2 oak:7");
+  assert_planned ((InfPlanRequest){ .ranks = 11 }, "elm:4 oak:7");
+  assert_planned ((InfPlanRequest){ .ranks = 8, .nodes = 3 }, "ash:2 elm:3 oak:3");
+  assert_planned ((InfPlanRequest){ .ranks = 15 }, "14 of 15 slots found; try -n 14");
+  assert_planned ((InfPlanRequest){ .ranks = 13, .nodes = 2 }, "12 of 13 slots found; try -n 12");
+}
+
+static void
+test_hosts_are_chosen_by_name (void)
+{
+  const char *const two[] = { "oak", "ash", NULL }, *const unknown[] = { "yew", NULL };
+
+  assert_planned ((InfPlanRequest){ .ranks = 2, .nodes = 2, .hosts = two }, "oak:1 ash:1");
+  assert_planned ((InfPlanRequest){ .ranks = 2, .excluded = two }, "elm:2");
+  assert_planned (
+      (InfPlanRequest){ .ranks = 1, .hosts = unknown },
+      "0 of 1 hosts found (yew: no member has this name); “infinity peers” lists the hosts");
+}
+
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
 
 int
@@ -361,6 +405,8 @@ main (int argc, char **argv)
   ADD ("price-is-of-all-hosts", test_price_is_of_all_hosts);
   ADD ("order-is-price-slots-load-distance-id", test_order_is_price_slots_load_distance_id);
   ADD ("order-of-candidates-does-not-matter", test_order_of_candidates_does_not_matter);
+  ADD ("ranks-go-to-few-and-cheap-hosts", test_ranks_go_to_few_and_cheap_hosts);
+  ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
   ADD ("every-rejected-peer-has-its-reason", test_every_rejected_peer_has_its_reason);
   ADD ("the-way-out-is-a-condition", test_the_way_out_is_a_condition);

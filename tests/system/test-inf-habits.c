@@ -1,0 +1,117 @@
+#include "tests/system/grid-checks.h"
+
+#include <string.h>
+
+/* What people type on a cluster, typed at a shell on oak. elm, ash and fir lend two slots each. */
+
+static Grid *grid;
+
+/* @script has `infinity` and $mpi, and is in /tmp. */
+static void
+assert_prints (const char *script, const char *expected)
+{
+  g_autofree char *cli = grid_built ("cli");
+  g_autofree char *mpi = grid_built ("tests/system/system-mpi");
+  g_autofree char *whole = g_strdup_printf (
+      "PATH='%s':$PATH mpi='%s'; cd /tmp; (%s) </dev/null >printed 2>&1", cli, mpi, script);
+
+  lab_fixture_sh (grid->lab, "oak", whole, NULL);
+  g_autofree char *printed = grid_read (grid, "oak", "printed");
+  if (!g_pattern_match_simple (expected, printed))
+    g_test_fail_printf ("“%s” printed “%s”, not “%s”", script, printed, expected);
+}
+
+static void
+write_script (const char *name, const char *lines)
+{
+  g_autofree char *text = g_strconcat ("#!/bin/sh\n", lines, "\n", NULL);
+  g_autofree char *chmod = g_strconcat ("chmod +x ", name, NULL);
+
+  grid_write (grid, "oak", name, text);
+  assert_prints (chmod, "");
+}
+
+static void
+test_ranks_and_hosts (void)
+{
+  write_script ("where", "echo $OMPI_COMM_WORLD_RANK $INFINITY_HOST");
+  assert_prints ("infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u", "elm\nfir\n");
+  assert_prints ("infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort", "0 fir\n1 ash\n");
+  assert_prints ("infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
+  assert_prints ("infinity run --host yew ./where", "*yew: no member has this name*");
+  assert_prints ("infinity run -n 5 -N 2 --slots 2 ./where", "*5 ranks don't fit*");
+}
+
+static void
+test_several_programs (void)
+{
+  write_script ("master", "echo $OMPI_COMM_WORLD_RANK master $A \"$@\"");
+  write_script ("worker", "echo $OMPI_COMM_WORLD_RANK worker $A \"$@\"");
+  assert_prints ("infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
+                 "0 master a x\n1 worker a y\n2 worker a y\n");
+  assert_prints ("infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
+  assert_prints ("infinity run ./master a : b", "*write “--” before the program*");
+}
+
+static void
+test_free_slots_are_for_spawning (void)
+{
+  assert_prints ("infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 3", "3 answered\n");
+}
+
+/* No other host is allowed, so there is no next attempt. */
+static void
+test_restart_files_come_home (void)
+{
+  write_script ("saver", "trap 'echo 7 > restart.1; exit' TERM; echo up; sleep 1000 & wait");
+  g_autoptr (InfLabProcess) run
+      = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to", "/tmp/saved",
+                    "--restart-files", "restart.*", "/tmp/saver", NULL);
+  grid_poll_log (grid, "oak", "saver-1", "up\n");
+  grid_must (grid, "fir", "host", "pause", "--stop", NULL);
+  g_assert_cmpint (grid_await_exit (run), ==, 125);
+  assert_prints ("cat saved/restart.1", "7\n");
+  grid_must (grid, "fir", "host", "resume", NULL);
+}
+
+static void
+test_restart_after_a_death (void)
+{
+  write_script (
+      "solver",
+      "if [ -e restart.elm ]; then echo * > seen.$INFINITY_HOST; echo 2 > step; exit; fi\n"
+      "echo 1 | tee restart.$INFINITY_HOST step early; echo $INFINITY_HOST up; exec sleep 1000");
+  g_autofree char *job
+      = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to", "/tmp/solved",
+                     "--restart-files", "restart.*", "/tmp/solver", NULL);
+  grid_poll_log (grid, "oak", job, "elm up\n");
+  grid_poll_log (grid, "oak", job, "ash up\n");
+  grid_signal_node (grid, "ash", SIGKILL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  assert_prints ("cd solved; echo *; cat seen.fir step",
+                 "early restart.elm seen.elm seen.fir step\nrestart.elm solver\n2\n");
+  grid_must (grid, "oak", "results", "--verify", "solver-1", NULL);
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (4);
+  grid_set_hosting (grid, "oak", FALSE);
+  for (guint i = 2; i <= grid->n_members; i++)
+    grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);
+  g_test_add_func ("/habits/ranks-and-hosts", test_ranks_and_hosts);
+  g_test_add_func ("/habits/several-programs", test_several_programs);
+  g_test_add_func ("/habits/spawn", test_free_slots_are_for_spawning);
+  g_test_add_func ("/habits/restart-files-come-home", test_restart_files_come_home);
+  g_test_add_func ("/habits/restart-after-a-death", test_restart_after_a_death);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}
