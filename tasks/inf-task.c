@@ -16,7 +16,7 @@ inf_task_is_first_process (void)
   return !rank || strcmp (rank, "0") == 0;
 }
 
-/* A sandbox has a host name of its own; INFINITY_HOST says whose machine it is on. */
+/* INFINITY_HOST is the machine's name in the grid, which a host name can't always be. */
 static void
 find_host (char *ret_host)
 {

@@ -93,7 +93,13 @@ make_sandbox (InfHostLease *self)
   for (guint i = 0; i < prepare->participants->len; i++)
     {
       const InfLeaseParticipant *participant = prepare->participants->pdata[i];
+      g_autoptr (InfPeerInfo) info
+          = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
+
       inf_sandbox_config_add_participant (config, participant->index);
+      /* the submitter may be a host too, and its name is that one's */
+      if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
+        inf_sandbox_config_set_name (config, participant->index, info->name);
     }
   /* clients with an earlier release start their own programs there, too */
   if (program && !strchr (prepare->program_name, '/'))
@@ -104,7 +110,7 @@ make_sandbox (InfHostLease *self)
   /* no reason not to run it: the log is the owner's, and of use to no job */
   if (!log)
     g_warning ("what a job prints can't be shown here: %s", error->message);
-  /* in the sandbox this machine is called job-N */
+  /* a host name can't have every character that a member's name has */
   if (own)
     inf_sandbox_config_set_env (config, "INFINITY_HOST", own->name);
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config, log);

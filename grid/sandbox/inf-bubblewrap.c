@@ -5,13 +5,21 @@
 
 #include <glib/gstdio.h>
 #include <sys/stat.h>
-
-#define DEFAULT_SCRATCH_BYTES (G_GUINT64_CONSTANT (256) << 20)
+#include <glob.h>
 
 /* Of /etc, what the loader and the C library read. */
 static const char *const etc_paths[] = {
   "/etc/alternatives", "/etc/ld.so.cache", "/etc/ld.so.conf", "/etc/ld.so.conf.d", "/etc/localtime",
 };
+
+/* The parts of languages and libraries that Debian moves to /etc. Not all that /usr links to can be
+ * shown: the private keys of TLS, /etc/environment and Maven's passwords are among that. */
+#define SETTINGS_GLOB                                                                              \
+  "/etc/{java-*,R,python3*,perl,octave*,julia,"                                                    \
+  "matplotlibrc,fonts,locale.alias,protocols,services,timezone}"
+
+/* Where people keep tokens and passwords among those, whatever their permissions are. */
+static const char *const secret_names[] = { "Renviron.site", "jmxremote.password", "CPAN", NULL };
 
 /* Of /sys, what hwloc needs to find cores and memory; the rest would show the host's network. */
 static const char *const sys_paths[] = { "/sys/devices/system", "/sys/kernel/mm" };
@@ -42,23 +50,63 @@ add_system_dir (GPtrArray *argv, const char *path)
     add (argv, "--ro-bind", path, path, NULL);
 }
 
-static void
-add_scratch (GPtrArray *argv, guint64 size_bytes, const char *path)
+static gboolean
+is_public (const struct stat *info)
 {
-  g_autofree char *size = g_strdup_printf ("%" G_GUINT64_FORMAT, size_bytes);
+  mode_t needed = S_ISDIR (info->st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
 
-  add (argv, "--perms", "0700", "--size", size, "--tmpfs", path, NULL);
+  return (info->st_mode & needed) == needed;
+}
+
+/* A job may run as the machine's owner, who can read more than everybody can. */
+static void
+hide_secrets (GPtrArray *argv, const char *path)
+{
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+  const char *name;
+  struct stat info;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      if (lstat (child, &info) != 0 || S_ISLNK (info.st_mode))
+        continue;
+      gboolean is_secret = !is_public (&info) || g_strv_contains (secret_names, name);
+      if (is_secret && S_ISDIR (info.st_mode))
+        add (argv, "--tmpfs", child, "--remount-ro", child, NULL);
+      else if (is_secret)
+        add (argv, "--ro-bind", INF_STAGING_DIR "/empty", child, NULL);
+      else if (S_ISDIR (info.st_mode))
+        hide_secrets (argv, child);
+    }
+}
+
+static void
+add_settings (GPtrArray *argv)
+{
+  glob_t found = { 0 };
+  struct stat info;
+
+  glob (SETTINGS_GLOB, GLOB_BRACE, NULL, &found);
+  for (gsize i = 0; i < found.gl_pathc; i++)
+    {
+      const char *path = found.gl_pathv[i];
+
+      if (stat (path, &info) != 0 || !is_public (&info))
+        continue;
+      add (argv, "--ro-bind", path, path, NULL);
+      hide_secrets (argv, path);
+    }
+  globfree (&found);
 }
 
 static void
 add_system (GPtrArray *argv, InfSandboxConfig *config)
 {
-  guint64 scratch_bytes = config->limits.scratch_bytes;
   const char *dirs[] = { "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32" };
   const char *files[] = { "passwd", "group", "nsswitch.conf", "hosts" };
 
-  if (scratch_bytes == 0)
-    scratch_bytes = DEFAULT_SCRATCH_BYTES;
   add (argv, "--ro-bind", "/usr", "/usr", NULL);
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     add_system_dir (argv, dirs[i]);
@@ -73,8 +121,11 @@ add_system (GPtrArray *argv, InfSandboxConfig *config)
   for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
     add (argv, "--ro-bind-try", sys_paths[i], sys_paths[i], NULL);
   add (argv, "--proc", "/proc", "--dev", "/dev", NULL);
-  add_scratch (argv, scratch_bytes, "/dev/shm");
-  add_scratch (argv, scratch_bytes, "/tmp");
+  add (argv, "--bind", INF_STAGING_DIR "/shm", "/dev/shm", NULL);
+  add (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
+  /* mpiexec has no use for them, and every mount delays the start */
+  if (!*config->agent_dir)
+    add_settings (argv);
 }
 
 static void
@@ -150,7 +201,7 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
   g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
-  g_autofree char *host_name = g_strdup_printf ("job-%u", config->own_index);
+  g_autofree char *host_name = inf_sandbox_config_dup_name (config, config->own_index);
 
   add (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
        "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",

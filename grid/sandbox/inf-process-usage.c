@@ -21,7 +21,7 @@ field (const char *status, const char *name)
  * @ret_usage: (out): what that process uses; left alone on failure
  *
  * Shared memory is not in it: each process that maps it would count it again, and what a job can
- * share lies in file systems of a fixed size.
+ * share lies in file systems that are counted by themselves.
  *
  * Returns: whether @status is such a text
  */

@@ -43,6 +43,8 @@ apply_limits (const InfSandboxLimits *limits)
   limit (RLIMIT_NPROC, limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES);
   limit (RLIMIT_NOFILE, MAX_FILES);
   limit (RLIMIT_MSGQUEUE, 0);
+  /* Fortran keeps its automatic arrays there. What is used of it counts as the job's memory. */
+  limit (RLIMIT_STACK, RLIM_INFINITY);
   if (limits->file_bytes > 0)
     limit (RLIMIT_FSIZE, limits->file_bytes);
 }

@@ -4,8 +4,9 @@
 
 G_BEGIN_DECLS
 
-/* job directory, own index, participants, binds, environment, files, limits, agent directory */
-#define INF_SANDBOX_CONFIG_TYPE "(suaua(ss)a(ss)a(ss)(ttutb)s)"
+/* job directory, own index, participants, names, binds, environment, files, limits, agent directory
+ */
+#define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s)"
 
 /* Also a variable of the environment and its value, or the text of a file and its path. */
 typedef struct
@@ -19,11 +20,14 @@ struct _InfSandboxConfig
   char *job_dir;
   guint own_index;
   GArray *participants; /* the others' indices, guint */
+  GHashTable *names;    /* index → host name, of those that have one */
   GPtrArray *binds;     /* InfSandboxBind */
   GPtrArray *env;       /* InfSandboxBind */
   GPtrArray *files;     /* InfSandboxBind */
   char *agent_dir;      /* "" without */
   InfSandboxLimits limits;
 };
+
+char *inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index);
 
 G_END_DECLS

@@ -10,6 +10,7 @@
 #define NETWORK 0x0a4d0000u
 #define MAX_BINDS 64
 #define MAX_ENV 256
+#define MAX_NAME_BYTES 63
 
 /**
  * inf_sandbox_index_is_valid:
@@ -91,6 +92,7 @@ inf_sandbox_config_new (const char *job_dir, guint own_index)
   config->job_dir = g_strdup (job_dir);
   config->own_index = own_index;
   config->participants = g_array_new (FALSE, FALSE, sizeof (guint));
+  config->names = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   config->binds = g_ptr_array_new_with_free_func (bind_free);
   config->env = g_ptr_array_new_with_free_func (bind_free);
   config->files = g_ptr_array_new_with_free_func (bind_free);
@@ -106,6 +108,7 @@ inf_sandbox_config_free (InfSandboxConfig *config)
     return;
   g_free (config->job_dir);
   g_array_unref (config->participants);
+  g_hash_table_unref (config->names);
   g_ptr_array_unref (config->binds);
   g_ptr_array_unref (config->env);
   g_ptr_array_unref (config->files);
@@ -129,6 +132,43 @@ inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index)
 {
   if (index != config->own_index)
     g_array_append_val (config->participants, index);
+}
+
+static gboolean
+is_same_name (gpointer index, gpointer name, gpointer other)
+{
+  return g_ascii_strcasecmp (name, other) == 0;
+}
+
+/**
+ * inf_sandbox_config_set_name:
+ * @config: a configuration
+ * @index: a participant, or this sandbox's own place
+ * @name: what people call its machine; any UTF-8
+ *
+ * Makes a host name of it. Open MPI takes two of one name for one machine, so a participant whose
+ * name is taken, or could be mistaken for an address, keeps the one that all have: job-INDEX.
+ */
+void
+inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name)
+{
+  g_autofree char *ascii = g_str_to_ascii (name, "C");
+  g_autofree char *plain = g_strcanon (g_strndup (ascii, MAX_NAME_BYTES),
+                                       G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS, '-');
+
+  if (g_ascii_isalpha (*plain) && g_ascii_strcasecmp (plain, "localhost") != 0
+      && g_ascii_strncasecmp (plain, "job-", strlen ("job-")) != 0
+      && !g_hash_table_find (config->names, is_same_name, plain))
+    g_hash_table_insert (config->names, GUINT_TO_POINTER (index), g_steal_pointer (&plain));
+}
+
+/* Returns: (transfer full): the host name of a participant */
+char *
+inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index)
+{
+  const char *name = g_hash_table_lookup (config->names, GUINT_TO_POINTER (index));
+
+  return name ? g_strdup (name) : g_strdup_printf ("job-%u", index);
 }
 
 static void
@@ -240,14 +280,20 @@ inf_sandbox_config_to_variant (InfSandboxConfig *config)
 {
   const InfSandboxLimits *limits = &config->limits;
   g_auto (GVariantBuilder) participants = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("au"));
+  g_auto (GVariantBuilder) names = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a{us}"));
+  GHashTableIter iter;
+  gpointer index, name;
 
   for (guint i = 0; i < config->participants->len; i++)
     g_variant_builder_add (&participants, "u", g_array_index (config->participants, guint, i));
-  return g_variant_new ("(suau@a(ss)@a(ss)@a(ss)(ttutb)s)", config->job_dir, config->own_index,
-                        &participants, write_pairs (config->binds), write_pairs (config->env),
-                        write_pairs (config->files), limits->memory_bytes, limits->scratch_bytes,
-                        limits->n_processes, limits->file_bytes, limits->lowest_priority,
-                        config->agent_dir);
+  g_hash_table_iter_init (&iter, config->names);
+  while (g_hash_table_iter_next (&iter, &index, &name))
+    g_variant_builder_add (&names, "{us}", GPOINTER_TO_UINT (index), name);
+  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s)", config->job_dir, config->own_index,
+                        &participants, &names, write_pairs (config->binds),
+                        write_pairs (config->env), write_pairs (config->files),
+                        limits->memory_bytes, limits->scratch_bytes, limits->n_processes,
+                        limits->file_bytes, limits->lowest_priority, config->agent_dir);
 }
 
 static gboolean
@@ -324,16 +370,18 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
 {
   g_autoptr (InfSandboxConfig) config = NULL;
   g_autoptr (GVariantIter) participants = NULL;
+  g_autoptr (GVariantIter) names = NULL;
   g_autoptr (GVariantIter) binds = NULL;
   g_autoptr (GVariantIter) env = NULL;
   g_autoptr (GVariantIter) files = NULL;
-  const char *job_dir, *agent_dir;
+  const char *job_dir, *agent_dir, *name;
   InfSandboxLimits limits;
   guint own_index, index;
 
-  g_variant_get (variant, "(&suaua(ss)a(ss)a(ss)(ttutb)&s)", &job_dir, &own_index, &participants,
-                 &binds, &env, &files, &limits.memory_bytes, &limits.scratch_bytes,
-                 &limits.n_processes, &limits.file_bytes, &limits.lowest_priority, &agent_dir);
+  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s)", &job_dir, &own_index,
+                 &participants, &names, &binds, &env, &files, &limits.memory_bytes,
+                 &limits.scratch_bytes, &limits.n_processes, &limits.file_bytes,
+                 &limits.lowest_priority, &agent_dir);
   config = inf_sandbox_config_new (job_dir, own_index);
   while (g_variant_iter_next (participants, "u", &index))
     {
@@ -345,6 +393,8 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
         }
       inf_sandbox_config_add_participant (config, index);
     }
+  while (g_variant_iter_next (names, "{u&s}", &index, &name))
+    inf_sandbox_config_set_name (config, index, name);
   read_pairs (binds, config->binds);
   read_pairs (env, config->env);
   read_pairs (files, config->files);

@@ -20,7 +20,8 @@ G_BEGIN_DECLS
 /**
  * InfSandboxLimits:
  * @memory_bytes: what all processes of the sandbox may use together, 0 for no limit
- * @scratch_bytes: size of the private `/tmp` and of `/dev/shm`, each; 0 for 256 MiB
+ * @scratch_bytes: size of the private `/tmp` and of `/dev/shm`, each; 0 for @memory_bytes, as part
+ *   of which they count, and without that for 256 MiB
  * @n_processes: processes and threads, 0 for 1024
  * @file_bytes: size of one file, 0 for no limit
  * @lowest_priority: whether it gets the processor when nobody else wants it
@@ -46,6 +47,7 @@ void inf_sandbox_config_free (InfSandboxConfig *config);
 
 guint inf_sandbox_config_get_own_index (InfSandboxConfig *config);
 void inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index);
+void inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name);
 void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
                                   const char *sandbox_path);
 void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value);

@@ -11,6 +11,7 @@
 #include "grid/sandbox/inf-sandbox-command.h"
 #include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/inf-sandbox-message.h"
+#include "grid/sandbox/inf-staging.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -368,6 +369,7 @@ check_usage (Helper *helper)
   if (end_if_out_of_memory (helper))
     return 0;
   inf_process_usage_of_others (&usage);
+  usage.memory_bytes += inf_staging_count_scratch_bytes ();
   if (watches_memory && usage.memory_bytes > limits->memory_bytes)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                               " MiB",

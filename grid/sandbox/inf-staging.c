@@ -10,6 +10,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <sys/statvfs.h>
 
 /* What a sandbox is made of, gathered in one place of the helper's own mount namespace:
  *
@@ -18,12 +19,20 @@
  *   /tmp/bind-N      the N-th read-only bind
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf
  *   /tmp/file-N      the N-th of the configuration's own files
+ *   /tmp/tmp, shm    the job's memory file systems
+ *   /tmp/empty       a file to hide others with
  *   /tmp/seccomp     the system call filter
  *
  * A helper that dropped to a lease's own uid could not reach the job directory by its path: it may
  * lie below a home that only its owner enters. So the sources are mounted here before. They are
  * opened first, because one of them may lie below /tmp itself; and in the same mount namespace,
  * because the kernel binds nothing that was opened in another. */
+
+#define DEFAULT_SCRATCH_BYTES (G_GUINT64_CONSTANT (256) << 20)
+/* what the kernel keeps for a file, about */
+#define INODE_BYTES 1024
+
+static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_DIR "/shm" };
 
 typedef struct
 {
@@ -116,20 +125,23 @@ write_text (const char *path, const char *text, GError **error)
   return g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error);
 }
 
+static void
+append_host (GString *text, InfSandboxConfig *config, guint index)
+{
+  g_autofree char *address = inf_sandbox_address_text (index);
+  g_autofree char *name = inf_sandbox_config_dup_name (config, index);
+
+  g_string_append_printf (text, "%s %s job-%u\n", address, name, index);
+}
+
 static char *
 hosts_text (InfSandboxConfig *config)
 {
   GString *text = g_string_new ("127.0.0.1 localhost\n");
-  g_autofree char *own = inf_sandbox_address_text (config->own_index);
 
-  g_string_append_printf (text, "%s job-%u\n", own, config->own_index);
+  append_host (text, config, config->own_index);
   for (guint i = 0; i < config->participants->len; i++)
-    {
-      guint index = g_array_index (config->participants, guint, i);
-      g_autofree char *address = inf_sandbox_address_text (index);
-
-      g_string_append_printf (text, "%s job-%u\n", address, index);
-    }
+    append_host (text, config, g_array_index (config->participants, guint, i));
   return g_string_free (text, FALSE);
 }
 
@@ -151,7 +163,8 @@ write_files (Sources *staging, GError **error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
                         "passwd: files\ngroup: files\nhosts: files\n", error)
-         && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error);
+         && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error)
+         && write_text (INF_STAGING_DIR "/empty", "", error);
 }
 
 static gboolean
@@ -183,6 +196,40 @@ bind_sources (Sources *staging, GError **error)
   return TRUE;
 }
 
+/* They are mounted here, and not by bubblewrap, so that the helper sees how full they are. */
+static gboolean
+mount_scratch (const InfSandboxLimits *limits, GError **error)
+{
+  guint64 size_bytes = limits->scratch_bytes ? limits->scratch_bytes : limits->memory_bytes;
+  g_autofree char *options = g_strdup_printf ("mode=1777,size=%" G_GUINT64_FORMAT,
+                                              size_bytes ? size_bytes : DEFAULT_SCRATCH_BYTES);
+
+  for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
+    if (mkdir (scratch_dirs[i], 0755) < 0
+        || mount ("scratch", scratch_dirs[i], "tmpfs", MS_NOSUID | MS_NODEV, options) < 0)
+      return fail (error, "mounting", scratch_dirs[i]);
+  return TRUE;
+}
+
+/**
+ * inf_staging_count_scratch_bytes:
+ *
+ * Returns: the memory that the job's `/tmp` and `/dev/shm` take, in the namespace where they were
+ *   mounted
+ */
+guint64
+inf_staging_count_scratch_bytes (void)
+{
+  guint64 size_bytes = 0;
+  struct statvfs info;
+
+  for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
+    if (statvfs (scratch_dirs[i], &info) == 0)
+      size_bytes += (guint64)(info.f_blocks - info.f_bfree) * info.f_frsize
+                    + (guint64)(info.f_files - info.f_ffree) * INODE_BYTES;
+  return size_bytes;
+}
+
 /**
  * inf_staging_mount:
  * @config: what to gather
@@ -208,5 +255,5 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
     return fail (error, "mounting", INF_STAGING_DIR);
   return bind_sources (&staging, error) && write_files (&staging, error)
-         && write_filter (memory_is_accounted, error);
+         && mount_scratch (&config->limits, error) && write_filter (memory_is_accounted, error);
 }

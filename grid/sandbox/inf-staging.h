@@ -7,6 +7,7 @@ G_BEGIN_DECLS
 #define INF_STAGING_DIR "/tmp"
 #define INF_STAGING_SECCOMP INF_STAGING_DIR "/seccomp"
 
+guint64 inf_staging_count_scratch_bytes (void);
 gboolean inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error);
 
 G_END_DECLS

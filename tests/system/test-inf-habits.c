@@ -34,7 +34,7 @@ write_script (const char *name, const char *lines)
 static void
 test_ranks_and_hosts (void)
 {
-  write_script ("where", "echo $OMPI_COMM_WORLD_RANK $INFINITY_HOST");
+  write_script ("where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
   assert_prints ("infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u", "elm\nfir\n");
   assert_prints ("infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort", "0 fir\n1 ash\n");
   assert_prints ("infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
@@ -57,6 +57,17 @@ static void
 test_free_slots_are_for_spawning (void)
 {
   assert_prints ("infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 3", "3 answered\n");
+}
+
+static void
+test_what_a_rank_finds (void)
+{
+  write_script (
+      "look",
+      "[ $(hostname) = elm ] || exit 0\n"
+      "getent hosts fir; df -BM --output=size /tmp /dev/shm; [ $(ulimit -s) = $(ulimit -Hs) ]");
+  assert_prints ("infinity run -q --host elm,fir --memory 400M ./look && echo stack",
+                 "10.77.0.3 * fir*400M\n*400M\nstack\n");
 }
 
 /* No other host is allowed, so there is no next attempt. */
@@ -103,6 +114,7 @@ add_tests (void)
   g_test_add_func ("/habits/ranks-and-hosts", test_ranks_and_hosts);
   g_test_add_func ("/habits/several-programs", test_several_programs);
   g_test_add_func ("/habits/spawn", test_free_slots_are_for_spawning);
+  g_test_add_func ("/habits/what-a-rank-finds", test_what_a_rank_finds);
   g_test_add_func ("/habits/restart-files-come-home", test_restart_files_come_home);
   g_test_add_func ("/habits/restart-after-a-death", test_restart_after_a_death);
 }

@@ -54,6 +54,8 @@ test_reads_nothing_of_the_owner (void)
   assert_unreadable (job, "/root");
   assert_unreadable (job, "/home");
   assert_unreadable (job, "/etc/shadow");
+  assert_unreadable (job, "/etc/environment");
+  assert_unreadable (job, "/etc/ssl/private");
   assert_unreadable (job, "/etc/hostname");
   assert_unreadable (job, "/var/log");
   assert_unreadable (job, "/run/user");
@@ -286,6 +288,22 @@ test_scratch_space_is_bounded (void)
     }
 }
 
+static void
+test_scratch_space_counts_as_memory (void)
+{
+  g_autofree char *reason = NULL;
+  InfSandboxLimits limits = { .memory_bytes = 64 << 20 };
+  g_autoptr (TestJob) job = test_job_new (0, 1, &limits);
+  const char *fill[]
+      = { "sh", "-c", "head -c 48M /dev/zero | tee /tmp/a >/dev/shm/a; exec sleep 1000", NULL };
+
+  g_signal_connect (test_job_get_sandbox (job, 1), "ended", G_CALLBACK (on_ended), &reason);
+  TestRun *run = test_job_begin (job, 1, fill);
+  test_wait_until (has_reason, &reason, "the sandbox to end");
+  g_assert_true (g_str_has_prefix (reason, "over its memory limit: "));
+  test_run_end (run, NULL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -308,5 +326,7 @@ main (int argc, char **argv)
   g_test_add_func ("/containment/processes-allocate-only-so-much-together",
                    test_processes_allocate_only_so_much_together);
   g_test_add_func ("/containment/scratch-space-is-bounded", test_scratch_space_is_bounded);
+  g_test_add_func ("/containment/scratch-space-counts-as-memory",
+                   test_scratch_space_counts_as_memory);
   return g_test_run ();
 }
