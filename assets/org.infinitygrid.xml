@@ -225,6 +225,7 @@
       disk-bytes t       what the files of all jobs together may take; 0: no limit
       price t            micro-credits per node and second
       max-seconds u      longest lease; 0: no limit
+      grace-seconds u    from SIGTERM to the end of a program when the owner takes the machine back; 5 to 90
       offers s           installed programs that jobs may run by name, separated by commas
       hours a(uuu)       when: weekday (1 Monday … 7 Sunday), from and to in minutes of that day (0 to 1440, local time); several
                          may be of one day; none: always

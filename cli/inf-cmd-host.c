@@ -13,6 +13,7 @@ static int opt_slots = -1;
 static char *opt_memory;
 static char *opt_price;
 static char *opt_max_time;
+static char *opt_grace;
 static char *opt_offers;
 static char *opt_disk;
 static char *opt_hours;
@@ -180,6 +181,12 @@ read_policy (GVariantDict *policy, GError **error)
       if (!inf_quantity_parse_duration (opt_max_time, &number, error))
         return FALSE;
       g_variant_dict_insert (policy, "max-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
+    }
+  if (opt_grace)
+    {
+      if (!inf_quantity_parse_duration (opt_grace, &number, error))
+        return FALSE;
+      g_variant_dict_insert (policy, "grace-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
     }
   if (opt_disk)
     {
@@ -369,6 +376,7 @@ static const InfColumn policy_columns[] = {
   { "memory-bytes", "Memory", INF_CELL_SIZE, .format = format_memory },
   { "price", "Credits per second", INF_CELL_CREDITS },
   { "max-seconds", "Longest lease", INF_CELL_TEXT, .format = format_max_time },
+  { "grace-seconds", "Seconds of grace", INF_CELL_NUMBER },
   { "offers", "Installed programs", INF_CELL_TEXT, .format = format_offers },
   { "disk-bytes", "Disk", INF_CELL_SIZE, .format = format_disk },
   { "hours", "Hours", INF_CELL_TEXT, .format = format_hours },
@@ -511,6 +519,8 @@ static const GOptionEntry set_options[] = {
     "Memory for all jobs together; 0: three quarters of the machine's", "SIZE" },
   { "price", 0, 0, G_OPTION_ARG_STRING, &opt_price, "Credits for this node and a second",
     "CREDITS" },
+  { "grace", 0, 0, G_OPTION_ARG_STRING, &opt_grace,
+    "How long a program that is stopped has to save its work, 5s to 90s", "DURATION" },
   { "max-time", 0, 0, G_OPTION_ARG_STRING, &opt_max_time, "Longest lease; 0: no limit",
     "DURATION" },
   { "offers", 0, 0, G_OPTION_ARG_STRING, &opt_offers,

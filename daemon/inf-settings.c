@@ -1,6 +1,7 @@
 #include "daemon/inf-settings.h"
 
 #include "common/inf-error.h"
+#include "grid/host/inf-host-policy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +19,7 @@ static const InfSettings defaults = {
   .connected = TRUE,
   .hosting = TRUE,
   .price_ucredits = DEFAULT_PRICE_UCREDITS,
+  .grace_s = INF_HOST_POLICY_NOTICE_S,
   .internet = { .ports = INF_INTERNET_POLICY_DEFAULT_PORTS,
                 .rate_bytes_s = INF_INTERNET_POLICY_DEFAULT_RATE_BYTES_S,
                 .volume_bytes = INF_INTERNET_POLICY_DEFAULT_VOLUME_BYTES },
@@ -293,6 +295,9 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   read.price_ucredits = read_number (file, "host", "price-ucredits", read.price_ucredits,
                                      MAX_PRICE_UCREDITS, &local_error);
   read.max_lease_s = (guint)read_number (file, "host", "max-seconds", 0, G_MAXINT32, &local_error);
+  read.grace_s = (guint)read_number (file, "host", "grace-seconds", read.grace_s,
+                                     INF_HOST_POLICY_MAX_NOTICE_S, &local_error);
+  read.grace_s = MAX (read.grace_s, INF_HOST_POLICY_MIN_NOTICE_S);
   read.hosting = read_boolean (file, "host", "hosting", read.hosting, &local_error);
   read.disk_bytes = read_number (file, "host", "disk-bytes", 0, G_MAXINT64, &local_error);
   read.inhibits_suspend = read_boolean (file, "host", "inhibit-suspend", FALSE, &local_error);
@@ -324,6 +329,10 @@ inf_settings_check (const InfSettings *settings, GError **error)
 {
   if (settings->slots > MAX_SLOTS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "at most %u slots", MAX_SLOTS);
+  else if (settings->grace_s < INF_HOST_POLICY_MIN_NOTICE_S
+           || settings->grace_s > INF_HOST_POLICY_MAX_NOTICE_S)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the grace time is %d to %d seconds",
+                 INF_HOST_POLICY_MIN_NOTICE_S, INF_HOST_POLICY_MAX_NOTICE_S);
   else if (settings->price_ucredits > MAX_PRICE_UCREDITS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the price is at most %" G_GUINT64_FORMAT,
                  MAX_PRICE_UCREDITS);
@@ -387,6 +396,7 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
   g_key_file_set_uint64 (file, "host", "memory-bytes", settings->memory_bytes);
   g_key_file_set_uint64 (file, "host", "price-ucredits", settings->price_ucredits);
   g_key_file_set_uint64 (file, "host", "max-seconds", settings->max_lease_s);
+  g_key_file_set_uint64 (file, "host", "grace-seconds", settings->grace_s);
   g_key_file_set_string (file, "host", "offers", settings->offers);
   g_key_file_set_uint64 (file, "host", "disk-bytes", settings->disk_bytes);
   g_key_file_set_boolean (file, "host", "inhibit-suspend", settings->inhibits_suspend);

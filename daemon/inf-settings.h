@@ -37,6 +37,7 @@ typedef enum
  * @memory_bytes: for all jobs together; 0 for three quarters of the machine's
  * @price_ucredits: asked per node and second
  * @max_lease_s: longest lease in seconds; 0 for no limit
+ * @grace_s: from SIGTERM to the end of a program when the owner takes the machine back
  * @offers: names of installed programs that jobs may run, separated by commas
  * @disk_bytes: what all jobs together may write; 0 for no limit
  * @rules: when the machine is lent
@@ -63,6 +64,7 @@ typedef struct
   guint64 memory_bytes;
   guint64 price_ucredits;
   guint max_lease_s;
+  guint grace_s;
   char offers[INF_SETTINGS_MAX_OFFERS_BYTES];
   guint64 disk_bytes;
   InfOwnerRules rules;

@@ -37,6 +37,7 @@ struct _InfHostSharing
   GtkSpinButton *memory;
   GtkSpinButton *disk;
   GtkSpinButton *longest;
+  GtkSpinButton *grace;
   GtkSpinButton *price;
   AdwExpanderRow *idle_row;
   GtkSpinButton *idle;
@@ -120,6 +121,8 @@ on_spun (GtkSpinButton *control, gpointer user_data)
     ask_for (self, "disk-bytes", g_variant_new_uint64 ((guint64)(value * GIB)));
   else if (control == self->longest)
     ask_for (self, "max-seconds", g_variant_new_uint32 ((guint32)(value * HOUR_S)));
+  else if (control == self->grace)
+    ask_for (self, "grace-seconds", g_variant_new_uint32 ((guint32)value));
   else if (control == self->price)
     ask_for (self, "price",
              g_variant_new_uint64 ((guint64)llround (value * INF_UCREDITS_PER_CREDIT / HOUR_S)));
@@ -276,12 +279,14 @@ show_limits (InfHostSharing *self, GVariant *policy)
 {
   guint32 slots = 0;
   guint32 max_seconds = 0;
+  guint32 grace_s = 0;
   guint64 memory_bytes = 0;
   guint64 disk_bytes = 0;
   guint64 price = 0;
 
   g_variant_lookup (policy, "slots", "u", &slots);
   g_variant_lookup (policy, "max-seconds", "u", &max_seconds);
+  g_variant_lookup (policy, "grace-seconds", "u", &grace_s);
   g_variant_lookup (policy, "memory-bytes", "t", &memory_bytes);
   g_variant_lookup (policy, "disk-bytes", "t", &disk_bytes);
   g_variant_lookup (policy, "price", "t", &price);
@@ -289,6 +294,7 @@ show_limits (InfHostSharing *self, GVariant *policy)
   show_number (self->memory, (double)memory_bytes / GIB);
   show_number (self->disk, (double)disk_bytes / GIB);
   show_number (self->longest, (double)max_seconds / HOUR_S);
+  show_number (self->grace, grace_s);
   show_number (self->price, (double)price * HOUR_S / INF_UCREDITS_PER_CREDIT);
 }
 
@@ -415,6 +421,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, memory);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, disk);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, longest);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, grace);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, price);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, idle_row);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, idle);
@@ -467,7 +474,8 @@ static void
 follow_controls (InfHostSharing *self)
 {
   GtkSwitch *switches[] = { self->hosting, self->awake, self->mains };
-  GtkSpinButton *spins[] = { self->cores, self->memory, self->disk, self->longest, self->price };
+  GtkSpinButton *spins[]
+      = { self->cores, self->memory, self->disk, self->longest, self->grace, self->price };
 
   for (guint i = 0; i < G_N_ELEMENTS (switches); i++)
     g_signal_connect (switches[i], "notify::active", G_CALLBACK (on_switched), self);

@@ -297,7 +297,8 @@ handle_stop_lease (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, co
   g_autoptr (InfHostLease) lease = find_lease (node, invocation, prefix);
 
   if (lease)
-    inf_host_lease_withdraw_async (lease, "the owner stopped it", on_stopped, invocation);
+    inf_host_lease_withdraw_async (lease, "the owner stopped it",
+                                   inf_node_get_settings (node)->grace_s, on_stopped, invocation);
   return TRUE;
 }
 

@@ -172,6 +172,7 @@ apply_policy (InfCapacity *self)
     .disk_bytes = self->settings.disk_bytes,
     .price_ucredits = self->settings.price_ucredits,
     .max_duration_us = (gint64)self->settings.max_lease_s * G_USEC_PER_SEC,
+    .notice_s = self->settings.grace_s,
     .allowed_clients = self->settings.clients == INF_CLIENTS_LISTED ? self->allowed : NULL,
     .internet = &self->settings.internet,
   };

@@ -22,6 +22,7 @@ struct _InfHostLease
 
   InfMeterHost *meter;
   GBytes *last_voucher;
+  gint64 grace_end_us;
   guint grace_timer; /* while the owner wants the machine back, and the program may still write */
   guint timer;       /* for the meter's deadline, the first payment, or the lease's expiry */
 

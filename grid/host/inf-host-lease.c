@@ -13,9 +13,6 @@
  *
  * A stopped lease keeps its outputs and its bill for a day, in case the client comes back. */
 
-/* how long a program may keep the owner waiting */
-#define OWNER_GRACE_S 5
-
 G_DEFINE_FINAL_TYPE (InfHostLease, inf_host_lease, G_TYPE_OBJECT)
 
 enum
@@ -349,28 +346,35 @@ on_terminated_for_owner (GObject *source, GAsyncResult *result, gpointer user_da
  * inf_host_lease_withdraw_async:
  * @lease: a lease
  * @reason: why its owner wants the machine back, for the client
+ * @notice_s: how long the program may keep the owner waiting; of several calls the earliest end
+ * counts
  * @callback: when nothing of it runs any more
  * @user_data: for @callback; finish with inf_host_lease_end_finish()
  *
- * Ends it like inf_host_lease_end_async(), but a program that handles SIGTERM has a few seconds to
+ * Ends it like inf_host_lease_end_async(), but a program that handles SIGTERM has time to
  * write down how far it is.
  */
 void
-inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason,
+inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                GAsyncReadyCallback callback, gpointer user_data)
 {
+  gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
+
   if (!lease->sandbox || lease->is_stopping || lease->state >= INF_HOST_LEASE_STOPPED)
     {
       inf_host_lease_end_async (lease, reason, callback, user_data);
       return;
     }
   g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
-  if (lease->grace_timer > 0)
+  if (lease->grace_timer == 0)
+    inf_sandbox_terminate_async (lease->sandbox, on_terminated_for_owner, g_object_ref (lease));
+  else if (lease->grace_end_us <= end_us)
     return;
   if (!lease->end_reason)
     lease->end_reason = g_strdup (reason);
-  lease->grace_timer = g_timeout_add_seconds (OWNER_GRACE_S, on_grace_over, lease);
-  inf_sandbox_terminate_async (lease->sandbox, on_terminated_for_owner, g_object_ref (lease));
+  g_clear_handle_id (&lease->grace_timer, g_source_remove);
+  lease->grace_timer = g_timeout_add (notice_s * 1000, on_grace_over, lease);
+  lease->grace_end_us = end_us;
 }
 
 static void

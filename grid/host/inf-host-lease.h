@@ -65,7 +65,7 @@ gboolean inf_host_lease_is_client (InfHostLease *lease, const InfPeerId *peer_id
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,
                                  guint64 *ret_start);
 
-void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason,
+void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                     GAsyncReadyCallback callback, gpointer user_data);
 void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);

@@ -10,6 +10,10 @@ G_BEGIN_DECLS
 /* How far ahead a client pays, and how long after the paid time a host waits before it stops. */
 #define INF_HOST_POLICY_STEP_US ((gint64)2 * G_USEC_PER_SEC)
 #define INF_HOST_POLICY_GRACE_US ((gint64)2 * G_USEC_PER_SEC)
+/* From SIGTERM to the end of a program, when the owner takes the machine back. */
+#define INF_HOST_POLICY_MIN_NOTICE_S 5
+#define INF_HOST_POLICY_NOTICE_S 30
+#define INF_HOST_POLICY_MAX_NOTICE_S 90
 
 /**
  * InfHostPolicy:
@@ -20,6 +24,7 @@ G_BEGIN_DECLS
  * @disk_bytes: what the files of all leases together may take; 0: no limit
  * @price_ucredits: per node·second
  * @max_duration_us: how long a program may run at most; 0: no limit
+ * @notice_s: how long a program has to end when the owner takes the machine back
  * @step_us: how far ahead a client must pay; 0: %INF_HOST_POLICY_STEP_US
  * @grace_us: how long an unpaid job goes on; 0: %INF_HOST_POLICY_GRACE_US
  * @allowed_clients: (nullable) (element-type InfPeerId InfPeerId): the only ones let in, a set by
@@ -37,6 +42,7 @@ typedef struct
   guint64 disk_bytes;
   guint64 price_ucredits;
   gint64 max_duration_us;
+  guint notice_s;
   gint64 step_us;
   gint64 grace_us;
   GHashTable *allowed_clients;

@@ -723,6 +723,23 @@ on_one_ended (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_boolean (task, TRUE);
 }
 
+static void
+withdraw_all (InfLender *lender, const char *reason, guint notice_s, GAsyncReadyCallback callback,
+              gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (lender, NULL, callback, user_data);
+  g_autoptr (GPtrArray) leases = inf_lender_list (lender);
+  guint *pending = g_new0 (guint, 1);
+
+  g_task_set_task_data (task, pending, g_free);
+  *pending = leases->len;
+  for (guint i = 0; i < leases->len; i++)
+    inf_host_lease_withdraw_async (leases->pdata[i], reason, notice_s, on_one_ended,
+                                   g_object_ref (task));
+  if (leases->len == 0)
+    g_task_return_boolean (task, TRUE);
+}
+
 /**
  * inf_lender_end_all_async:
  * @lender: the lender
@@ -734,16 +751,7 @@ void
 inf_lender_end_all_async (InfLender *lender, const char *reason, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (lender, NULL, callback, user_data);
-  g_autoptr (GPtrArray) leases = inf_lender_list (lender);
-  guint *pending = g_new0 (guint, 1);
-
-  g_task_set_task_data (task, pending, g_free);
-  *pending = leases->len;
-  for (guint i = 0; i < leases->len; i++)
-    inf_host_lease_withdraw_async (leases->pdata[i], reason, on_one_ended, g_object_ref (task));
-  if (leases->len == 0)
-    g_task_return_boolean (task, TRUE);
+  withdraw_all (lender, reason, lender->policy.notice_s, callback, user_data);
 }
 
 /* Gives up the outputs and bills of leases that are over, but not while this host still keeps their
@@ -796,5 +804,6 @@ inf_lender_wind_up_async (InfLender *lender, const char *reason, guint patience_
   GTask *task = g_task_new (lender, NULL, callback, user_data);
 
   g_task_set_task_data (task, GUINT_TO_POINTER (patience_ms), NULL);
-  inf_lender_end_all_async (lender, reason, on_all_ended, task);
+  /* a machine that shuts down or goes to sleep does not wait any longer */
+  withdraw_all (lender, reason, INF_HOST_POLICY_MIN_NOTICE_S, on_all_ended, task);
 }

@@ -116,12 +116,14 @@ test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
 static void
 test_limits_are_checked (Fixture *fixture, gconstpointer data)
 {
-  const InfSettings good = { .slots = 1024 };
+  const InfSettings good = { .slots = 1024, .grace_s = 30 };
   const InfSettings bad[] = {
-    { .slots = 1025 },
-    { .price_ucredits = G_MAXUINT64 },
-    { .memory_bytes = G_MAXUINT64 },
-    { .max_lease_s = G_MAXUINT },
+    { .grace_s = 4 },
+    { .grace_s = 91 },
+    { .slots = 1025, .grace_s = 30 },
+    { .price_ucredits = G_MAXUINT64, .grace_s = 30 },
+    { .memory_bytes = G_MAXUINT64, .grace_s = 30 },
+    { .max_lease_s = G_MAXUINT, .grace_s = 30 },
   };
 
   g_assert_true (inf_settings_check (&good, NULL));

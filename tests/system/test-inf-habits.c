@@ -70,17 +70,23 @@ test_what_a_rank_finds (void)
                  "10.77.0.3 * fir*400M\n*400M\nstack\n");
 }
 
-/* No other host is allowed, so there is no next attempt. */
+/* The program saves, and stays until its owner's grace time is over. No other host is allowed, so
+ * there is no next attempt. */
 static void
 test_restart_files_come_home (void)
 {
-  write_script ("saver", "trap 'echo 7 > restart.1; exit' TERM; echo up; sleep 1000 & wait");
+  write_script ("saver", "trap 'echo 7 > restart.1' TERM; echo up; sleep 1000 & wait; wait");
+  grid_refused (grid, 1, "5 to 90", "fir", "host", "set", "--grace", "4s", NULL);
+  grid_must (grid, "fir", "host", "set", "--grace", "7s", NULL);
   g_autoptr (InfLabProcess) run
       = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to", "/tmp/saved",
                     "--restart-files", "restart.*", "/tmp/saver", NULL);
   grid_poll_log (grid, "oak", "saver-1", "up\n");
+  gint64 paused_us = g_get_monotonic_time ();
   grid_must (grid, "fir", "host", "pause", "--stop", NULL);
   g_assert_cmpint (grid_await_exit (run), ==, 125);
+  g_assert_cmpint (g_get_monotonic_time () - paused_us, >=, 7 * G_USEC_PER_SEC);
+  g_assert_cmpint (g_get_monotonic_time () - paused_us, <, 30 * G_USEC_PER_SEC);
   assert_prints ("cat saved/restart.1", "7\n");
   grid_must (grid, "fir", "host", "resume", NULL);
 }
