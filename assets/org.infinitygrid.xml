@@ -483,6 +483,12 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
+    <!-- The same in pieces, each with whether it went to standard error. -->
+    <method name="ReadOutput">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="offset" type="t" direction="in"/>
+      <arg name="pieces" type="a(bay)" direction="out"/>
+    </method>
     <!-- What lies in /job on its hosts while it runs: name, size in bytes, host; 20,000 of a host at most. -->
     <method name="ListFiles">
       <arg name="job" type="s" direction="in"/>

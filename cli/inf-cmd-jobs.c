@@ -4,7 +4,6 @@
 #include "cli/inf-job-watch.h"
 #include "cli/inf-list.h"
 #include "cli/inf-log-output.h"
-#include "cli/inf-remote-log.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
@@ -169,9 +168,12 @@ run_log (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   do
     {
-      g_autoptr (GBytes) bytes = inf_remote_log_read (jobs, arguments[0], offset, error);
+      g_autoptr (GVariant) data = NULL;
 
-      if (!bytes || !inf_log_output_write (output, bytes, error))
+      if (!inf_dbus_jobs1_call_read_log_sync (jobs, arguments[0], offset, &data, NULL, error))
+        return INF_EXIT_FAILURE;
+      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
+      if (!inf_log_output_write (output, bytes, error))
         return INF_EXIT_FAILURE;
       size_bytes = g_bytes_get_size (bytes);
       offset += size_bytes;
@@ -430,6 +432,13 @@ const InfCommand inf_commands_jobs[] = {
   { .name = "job rm",
     .arguments = "JOB…",
     .summary = "Forget jobs that have ended, with their logs; their results stay",
+    .min_arguments = 1,
+    .max_arguments = INF_ANY_NUMBER,
+    .words = INF_WORDS_JOBS,
+    .run = run_rm },
+  { .name = "jobs rm",
+    .arguments = "JOB…",
+    .summary = "The same as “job rm”",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,

@@ -130,7 +130,7 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
 static InfJobWatchFlags
 choose_flags (void)
 {
-  InfJobWatchFlags flags = INF_JOB_WATCH_LOG | INF_JOB_WATCH_CANCEL;
+  InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
   if (inf_list_options.is_json)
     flags |= INF_JOB_WATCH_LOG_TO_MESSAGES;

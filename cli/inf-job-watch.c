@@ -2,7 +2,6 @@
 
 #include "cli/inf-log-output.h"
 #include "cli/inf-progress.h"
-#include "cli/inf-remote-log.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
@@ -41,6 +40,7 @@ struct _InfJobWatch
 
   InfProgress *progress;
   InfLogOutput *output;
+  InfLogOutput *errors; /* NULL: they go to @output too */
   guint64 log_offset;
   guint64 log_size;
   gboolean is_reading;
@@ -93,7 +93,8 @@ static void
 show_progress (InfJobWatch *watch)
 {
   if (watch->progress && !watch->is_final
-      && (!watch->output || inf_log_output_is_at_line_start (watch->output)))
+      && (!watch->output || inf_log_output_is_at_line_start (watch->output))
+      && (!watch->errors || inf_log_output_is_at_line_start (watch->errors)))
     inf_progress_show (watch->progress);
 }
 
@@ -167,14 +168,23 @@ end_with_call_error (InfJobWatch *watch, GError *error)
 static void send_cancel (InfJobWatch *watch);
 
 static gboolean
-write_log (InfJobWatch *watch, GBytes *bytes, GError **error)
+write_log (InfJobWatch *watch, GVariant *pieces, GError **error)
 {
-  gboolean is_written;
+  gboolean is_written = TRUE;
 
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  watch->log_offset += g_bytes_get_size (bytes);
-  is_written = inf_log_output_write (watch->output, bytes, error);
+  for (gsize i = 0; is_written && i < g_variant_n_children (pieces); i++)
+    {
+      g_autoptr (GVariant) data = NULL;
+      gboolean is_error;
+
+      g_variant_get_child (pieces, i, "(b@ay)", &is_error, &data);
+      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
+      watch->log_offset += g_bytes_get_size (bytes);
+      is_written = inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output,
+                                         bytes, error);
+    }
   show_progress (watch);
   return is_written;
 }
@@ -202,22 +212,22 @@ on_log_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfJobWatch *watch = user_data;
   GError *error = NULL;
-  g_autoptr (GBytes) bytes = inf_remote_log_read_finish (watch->jobs, result, &error);
+  g_autoptr (GVariant) pieces = NULL;
 
   watch->n_pending--;
   watch->is_reading = FALSE;
-  if (!bytes)
+  if (!inf_dbus_jobs1_call_read_output_finish (watch->jobs, &pieces, result, &error))
     {
       end_with_call_error (watch, error);
       return;
     }
-  if (g_bytes_get_size (bytes) == 0)
+  if (g_variant_n_children (pieces) == 0)
     {
       /* asked for before the end, it only says that there was nothing more then */
       watch->log_size = watch->log_offset;
       watch->is_drained = watch->is_final && watch->was_final_when_asked;
     }
-  else if (!write_log (watch, bytes, &error))
+  else if (!write_log (watch, pieces, &error))
     give_up_output (watch, error);
   read_log (watch);
   check_over (watch);
@@ -233,8 +243,8 @@ read_log (InfJobWatch *watch)
   watch->is_reading = TRUE;
   watch->was_final_when_asked = watch->is_final;
   watch->n_pending++;
-  inf_remote_log_read_async (watch->jobs, watch->id, watch->log_offset, watch->cancellable,
-                             on_log_read, watch);
+  inf_dbus_jobs1_call_read_output (watch->jobs, watch->id, watch->log_offset, watch->cancellable,
+                                   on_log_read, watch);
 }
 
 static gboolean
@@ -347,9 +357,14 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
     watch->progress = inf_progress_new ();
-  if (flags & INF_JOB_WATCH_LOG)
-    watch->output = inf_log_output_new (flags & INF_JOB_WATCH_LOG_TO_MESSAGES ? STDERR_FILENO
-                                                                              : STDOUT_FILENO);
+  if (flags & INF_JOB_WATCH_STREAMS)
+    {
+      watch->output = inf_log_output_new_for_data (
+          flags & INF_JOB_WATCH_LOG_TO_MESSAGES ? STDERR_FILENO : STDOUT_FILENO);
+      watch->errors = inf_log_output_new_for_data (STDERR_FILENO);
+    }
+  else if (flags & INF_JOB_WATCH_LOG)
+    watch->output = inf_log_output_new (STDOUT_FILENO);
   watch->handlers[0] = g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), watch);
   watch->handlers[1] = g_signal_connect (jobs, "log-grew", G_CALLBACK (on_log_grew), watch);
   watch->closed_handler = g_signal_connect (inf_client_get_connection (client), "closed",
@@ -380,6 +395,7 @@ inf_job_watch_free (InfJobWatch *watch)
 
   g_clear_pointer (&watch->progress, inf_progress_free);
   g_clear_pointer (&watch->output, inf_log_output_free);
+  g_clear_pointer (&watch->errors, inf_log_output_free);
   g_clear_pointer (&watch->job, g_variant_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
@@ -523,6 +539,8 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
     inf_progress_hide (watch->progress);
   if (watch->output && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->output, &watch->error);
+  if (watch->errors && watch->is_drained && !watch->error)
+    inf_log_output_finish (watch->errors, &watch->error);
   return report_error (watch, error) ? g_variant_ref (watch->job) : NULL;
 }
 

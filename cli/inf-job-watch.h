@@ -10,6 +10,7 @@ G_BEGIN_DECLS
 /**
  * InfJobWatchFlags:
  * @INF_JOB_WATCH_LOG: copy the job's log
+ * @INF_JOB_WATCH_STREAMS: in its place, copy the program's output and errors each to ours
  * @INF_JOB_WATCH_LOG_TO_MESSAGES: copy it to standard error instead of standard output
  * @INF_JOB_WATCH_PROGRESS: show how it gets on, on standard error
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process is asked to end
@@ -20,6 +21,7 @@ typedef enum
   INF_JOB_WATCH_LOG_TO_MESSAGES = 1 << 1,
   INF_JOB_WATCH_PROGRESS = 1 << 2,
   INF_JOB_WATCH_CANCEL = 1 << 3,
+  INF_JOB_WATCH_STREAMS = 1 << 4,
 } InfJobWatchFlags;
 
 typedef struct _InfJobWatch InfJobWatch;

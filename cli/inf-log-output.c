@@ -11,12 +11,13 @@
 
 /* Where a job's log goes: as it is to a file or a pipe, made harmless to a terminal. There, the
  * lines by which a program reports its progress (docs/jobs.md) are left out, as that is shown
- * otherwise. */
+ * otherwise; from data too. */
 
 struct _InfLogOutput
 {
   int fd;
   InfTextFilter *filter; /* NULL when nothing is filtered */
+  gboolean drops_reports;
   InfReportFilter reports;
   gboolean is_inside_line;
 };
@@ -33,8 +34,24 @@ inf_log_output_new (int fd)
   InfLogOutput *output = g_new0 (InfLogOutput, 1);
 
   output->fd = fd;
+  output->drops_reports = isatty (fd);
   if (isatty (fd))
     output->filter = inf_text_filter_new ();
+  return output;
+}
+
+/**
+ * inf_log_output_new_for_data:
+ * @fd: as for inf_log_output_new()
+ *
+ * Returns: (transfer full): the same without reports of progress, wherever it goes
+ */
+InfLogOutput *
+inf_log_output_new_for_data (int fd)
+{
+  InfLogOutput *output = inf_log_output_new (fd);
+
+  output->drops_reports = TRUE;
   return output;
 }
 
@@ -94,11 +111,13 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
 
   /* what was printed by other ways comes first */
   fflush (output->fd == STDOUT_FILENO ? stdout : stderr);
-  if (!output->filter)
+  if (!output->drops_reports)
     return write_all (output, data, size_bytes, error);
   plain = g_byte_array_new ();
   safe = g_string_new (NULL);
   inf_report_filter_feed (&output->reports, (const guint8 *)data, size_bytes, plain);
+  if (!output->filter)
+    return write_all (output, (const char *)plain->data, plain->len, error);
   inf_text_filter_push (output->filter, plain->data, plain->len, safe);
   return write_all (output, safe->str, safe->len, error);
 }
@@ -118,11 +137,13 @@ inf_log_output_finish (InfLogOutput *output, GError **error)
   g_autoptr (GByteArray) plain = NULL;
   g_autoptr (GString) rest = NULL;
 
-  if (!output->filter)
+  if (!output->drops_reports)
     return TRUE;
   plain = g_byte_array_new ();
   rest = g_string_new (NULL);
   inf_report_filter_finish (&output->reports, plain);
+  if (!output->filter)
+    return write_all (output, (const char *)plain->data, plain->len, error);
   inf_text_filter_push (output->filter, plain->data, plain->len, rest);
   inf_text_filter_finish (output->filter, rest);
   if (output->is_inside_line || rest->len)

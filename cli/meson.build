@@ -38,7 +38,6 @@ cli_src = files(
   'inf-passphrase.c',
   'inf-progress.c',
   'inf-quantity.c',
-  'inf-remote-log.c',
   'inf-run-input.c',
   'inf-table.c',
   'inf-terminal.c',

@@ -1,4 +1,5 @@
 #include "grid/job/inf-progress-line.h"
+#include "grid/mpi/inf-epilogue.h"
 
 #include <string.h>
 
@@ -15,16 +16,20 @@ check (const InfProgressLine *line, gpointer user_data)
   if (line->kind != INF_PROGRESS_PLAIN)
     g_assert_cmpuint (strlen (line->text), <=, INF_PROGRESS_TEXT_MAX_BYTES);
   g_assert_true (line->fraction >= 0 && line->fraction <= 1);
+  inf_epilogue_add_line (user_data, line->text, TRUE);
 }
 
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
-  g_autoptr (InfProgressParser) parser = inf_progress_parser_new (check, NULL);
+  g_auto (InfEpilogue) epilogue = { 0 };
+  g_autoptr (InfProgressParser) parser = inf_progress_parser_new (check, &epilogue);
   gsize piece = size_bytes > 0 ? (gsize)data[0] + 1 : 1;
 
   for (gsize i = 1; i < size_bytes; i += piece)
     inf_progress_parser_feed (parser, data + i, MIN (piece, size_bytes - i));
   inf_progress_parser_finish (parser);
+  g_autofree char *text = inf_epilogue_explain (&epilogue, (guint)piece, "ash");
+  g_assert_true (g_utf8_validate (text, -1, NULL));
   return 0;
 }

@@ -41,7 +41,7 @@ fuzz_targets = {
   'manifest': results_dep,
   'object-stream': files_dep,
   'outside-address': grid_internet_dep,
-  'progress-line': grid_job_dep,
+  'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
   'record': fuzz_grid_dep,
   'registry': registry_dep,

@@ -5,6 +5,7 @@
 #include "grid/job/inf-job-name.h"
 #include "grid/submit/inf-job-planner.h"
 #include "inf-dbus.h"
+#include "grid/submit/inf-job-log.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -380,6 +381,25 @@ read_log (const char *path, guint64 offset, GError **error)
 }
 
 static gboolean
+handle_read_output (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
+                    guint64 offset, InfNode *node)
+{
+  g_autoptr (InfJob) job = find_job (node, invocation, text);
+  GError *error = NULL;
+
+  if (!job)
+    return TRUE;
+  g_autofree char *path = inf_job_runner_dup_log_path (inf_node_get_context (node), job);
+  g_autoptr (GVariant) data = read_log (path, offset, &error);
+  if (data)
+    inf_dbus_jobs1_complete_read_output (skeleton, invocation,
+                                         inf_job_log_split (path, offset, data));
+  else
+    g_dbus_method_invocation_take_error (invocation, error);
+  return TRUE;
+}
+
+static gboolean
 handle_read_log (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
                  guint64 offset, InfNode *node)
 {
@@ -451,6 +471,7 @@ inf_bus_jobs_new (InfNode *node)
   g_signal_connect (skeleton, "handle-read-file", G_CALLBACK (handle_read_file), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);
   g_signal_connect (skeleton, "handle-read-log", G_CALLBACK (handle_read_log), node);
+  g_signal_connect (skeleton, "handle-read-output", G_CALLBACK (handle_read_output), node);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
   on_grid_changed (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

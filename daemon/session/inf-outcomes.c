@@ -341,14 +341,14 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 
 /* Returns: (transfer full) (nullable): what the submitter should know of the result */
 static char *
-describe_trouble (const Writing *writing)
+describe_trouble (const Writing *writing, InfJob *job)
 {
   const InfManifest *manifest = writing->manifest;
-  g_autoptr (GString) text = g_string_new (NULL);
+  g_autoptr (GString) text = g_string_new (inf_job_get_notice (job));
 
   if (writing->to_error)
-    g_string_append_printf (text, "the outputs are not in %s: %s", writing->to,
-                            writing->to_error->message);
+    g_string_append_printf (text, "%sthe outputs are not in %s: %s", text->len > 0 ? "; " : "",
+                            writing->to, writing->to_error->message);
   if (manifest->n_missing > 0)
     g_string_append_printf (text,
                             "%s%" G_GUINT64_FORMAT " of the files that it left did not come here; "
@@ -381,7 +381,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_error (task, error);
       return;
     }
-  g_autofree char *notice = describe_trouble (writing);
+  g_autofree char *notice = describe_trouble (writing, job);
   inf_job_set_result (job, writing->to_error ? NULL : writing->to, notice);
   g_hash_table_remove (outcomes->pins, inf_job_get_id_text (job));
   g_task_return_boolean (task, TRUE);

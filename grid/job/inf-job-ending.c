@@ -331,6 +331,8 @@ inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
     {
       job->outcome = INF_JOB_OUTCOME_DONE;
       job->progress = 1;
+      if (event->flag)
+        inf_job_set_result (job, NULL, event->text);
     }
   else if (host)
     {

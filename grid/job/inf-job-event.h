@@ -86,7 +86,8 @@ typedef struct
  * @INF_JOB_EVENT_LAUNCHED: the program runs
  * @INF_JOB_EVENT_LAUNCH_FAILED: host (or %NULL), code, text
  * @INF_JOB_EVENT_PROGRAM_EXITED: status: as waitpid() gives; host: whose fault it is as far as is
- *   known, or %NULL; text: in that case what happened, else the last words of the log or %NULL
+ *   known, or %NULL; text: in that case what happened, else what the log says of it or %NULL; flag:
+ * whether it called MPI_Abort()
  * @INF_JOB_EVENT_TERMINATED: nothing of the program that could end by itself is left
  * @INF_JOB_EVENT_PROGRESS: fraction, text
  * @INF_JOB_EVENT_MOVED: text: how far files are: inputs are read or on their way, or outputs are.

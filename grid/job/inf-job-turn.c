@@ -125,6 +125,7 @@ inf_job_turn_begin_round (InfJobTurn *turn)
   job->progress = 0;
   g_clear_pointer (&job->progress_text, g_free);
   g_clear_pointer (&job->summary, g_free);
+  g_clear_pointer (&job->notice, g_free);
   inf_job_set_reason (job, INF_ERROR_FAILED, NULL, NULL);
   inf_job_turn_enter (turn, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
   inf_job_turn_act (turn, INF_JOB_ACTION_PLAN);

@@ -114,6 +114,17 @@ add_command (GPtrArray *argv, const InfLaunchCommand *command, const char *const
   return TRUE;
 }
 
+/* Ranks fill one host after the other, unless the last would get none: then they are dealt out. */
+static gboolean
+is_dealt (const InfLaunch *launch)
+{
+  guint n_ranks = count_ranks (launch), n_slots = 0;
+
+  for (guint i = 0; i + 1 < launch->n_hosts; i++)
+    n_slots += launch->hosts[i].n_slots;
+  return n_ranks > 0 && n_ranks <= n_slots;
+}
+
 /**
  * inf_launch_argv:
  * @launch: what to run where
@@ -139,9 +150,7 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
   add (argv, "mpiexec", "--leave-session-attached");
   /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
   add (argv, "--bind-to", "none");
-  /* Filling one host after the other would leave the last without a rank. */
-  if (launch->n_ranks > 0
-      && count_ranks (launch) <= n_slots - launch->hosts[launch->n_hosts - 1].n_slots)
+  if (is_dealt (launch))
     add (argv, "--map-by", "node");
   add (argv, "--host", hosts);
   if (!add_command (argv, &first, launch->env, error))

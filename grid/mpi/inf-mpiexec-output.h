@@ -7,7 +7,7 @@ G_BEGIN_DECLS
 /**
  * InfMpiexecOutput:
  *
- * What mpiexec prints, without its warnings that mean nothing.
+ * What mpiexec prints to standard error, without its warnings that mean nothing.
  */
 typedef struct _InfMpiexecOutput InfMpiexecOutput;
 

@@ -22,7 +22,7 @@ struct _InfJobLauncher
   char *work_dir; /* what lies in it goes with the launcher */
   InfSandbox *sandbox;
   InfAgentServer *agents;
-  GInputStream *output; /* the read end of what mpiexec prints */
+  GInputStream *errors; /* the read end of mpiexec's standard error */
   InfMpiexecOutput *printed;
   GPtrArray *stop_waiters; /* of GTask; NULL while nobody waits for the stop */
 };
@@ -46,7 +46,7 @@ inf_job_launcher_finalize (GObject *object)
     inf_agent_server_stop (self->agents);
   g_clear_object (&self->agents);
   g_clear_object (&self->sandbox);
-  g_clear_object (&self->output);
+  g_clear_object (&self->errors);
   g_clear_pointer (&self->printed, inf_mpiexec_output_free);
   g_clear_pointer (&self->job, inf_job_unref);
   g_clear_pointer (&self->work_dir, g_free);
@@ -57,8 +57,9 @@ static void
 inf_job_launcher_class_init (InfJobLauncherClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_launcher_finalize;
-  signals[SIGNAL_OUTPUT] = g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
-                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_BYTES);
+  signals[SIGNAL_OUTPUT]
+      = g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                      G_TYPE_NONE, 2, G_TYPE_BYTES, G_TYPE_BOOLEAN);
 }
 
 static void
@@ -247,7 +248,7 @@ launch_argv (InfJobLauncher *self, GError **error)
 typedef struct
 {
   gboolean has_exited;
-  gboolean output_ended;
+  guint n_open; /* of its two outputs */
   int wait_status;
   GError *error;
 } Run;
@@ -264,7 +265,7 @@ return_when_over (GTask *task)
 {
   Run *run = g_task_get_task_data (task);
 
-  if (!run->has_exited || !run->output_ended)
+  if (!run->has_exited || run->n_open > 0)
     return;
   if (run->error)
     g_task_return_error (task, g_steal_pointer (&run->error));
@@ -272,14 +273,7 @@ return_when_over (GTask *task)
     g_task_return_int (task, run->wait_status);
 }
 
-static void read_output (GTask *task);
-
-static void
-tell (InfJobLauncher *self, GBytes *data)
-{
-  if (g_bytes_get_size (data) > 0)
-    g_signal_emit (self, signals[SIGNAL_OUTPUT], 0, data);
-}
+static void read_output (GTask *task, GInputStream *stream);
 
 static void
 on_output (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -290,27 +284,31 @@ on_output (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) passed = NULL;
   g_autoptr (GBytes) data
       = g_input_stream_read_bytes_finish (G_INPUT_STREAM (source), result, NULL);
+  gboolean is_error = G_INPUT_STREAM (source) == self->errors;
+  gboolean has_ended = !data || g_bytes_get_size (data) == 0;
 
-  if (!data || g_bytes_get_size (data) == 0)
+  if (!is_error)
+    passed = g_steal_pointer (&data);
+  else if (has_ended)
+    passed = inf_mpiexec_output_finish (self->printed);
+  else
+    passed = inf_mpiexec_output_feed (self->printed, data);
+  if (passed && g_bytes_get_size (passed) > 0)
+    g_signal_emit (self, signals[SIGNAL_OUTPUT], 0, passed, is_error);
+  if (!has_ended)
     {
-      passed = inf_mpiexec_output_finish (self->printed);
-      tell (self, passed);
-      run->output_ended = TRUE;
-      return_when_over (task);
+      read_output (task, G_INPUT_STREAM (source));
       return;
     }
-  passed = inf_mpiexec_output_feed (self->printed, data);
-  tell (self, passed);
-  read_output (task);
+  run->n_open--;
+  return_when_over (task);
 }
 
 static void
-read_output (GTask *task)
+read_output (GTask *task, GInputStream *stream)
 {
-  InfJobLauncher *self = g_task_get_source_object (task);
-
-  g_input_stream_read_bytes_async (self->output, READ_SIZE_BYTES, G_PRIORITY_DEFAULT, NULL,
-                                   on_output, g_object_ref (task));
+  g_input_stream_read_bytes_async (stream, READ_SIZE_BYTES, G_PRIORITY_DEFAULT, NULL, on_output,
+                                   g_object_ref (task));
 }
 
 static void
@@ -324,11 +322,15 @@ on_exited (GObject *source, GAsyncResult *result, gpointer user_data)
   return_when_over (task);
 }
 
-static void
-close_if_open (int fd)
+static GInputStream *
+open_output (int *ret_write_fd, GError **error)
 {
-  if (fd >= 0)
-    close (fd);
+  int fds[2];
+
+  if (!g_unix_open_pipe (fds, FD_CLOEXEC, error))
+    return NULL;
+  *ret_write_fd = fds[1];
+  return g_unix_input_stream_new (fds[0], TRUE);
 }
 
 /**
@@ -346,24 +348,28 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable
   g_autoptr (GTask) task = g_task_new (launcher, cancellable, callback, user_data);
   GError *error = NULL;
   g_auto (GStrv) argv = launch_argv (launcher, &error);
-  int pipe_fds[2];
+  int fds[3] = { stdin_fd, -1, -1 };
+  g_autoptr (GInputStream) output = argv ? open_output (&fds[1], &error) : NULL;
 
-  if (!argv || !g_unix_open_pipe (pipe_fds, FD_CLOEXEC, &error))
+  launcher->errors = output ? open_output (&fds[2], &error) : NULL;
+  if (launcher->errors)
     {
-      close_if_open (stdin_fd);
-      g_task_return_error (task, error);
-      return;
-    }
-  const int fds[3] = { stdin_fd, pipe_fds[1], pipe_fds[1] };
+      Run *run = g_new0 (Run, 1);
 
-  g_task_set_task_data (task, g_new0 (Run, 1), (GDestroyNotify)run_free);
-  launcher->output = g_unix_input_stream_new (pipe_fds[0], TRUE);
-  launcher->printed = inf_mpiexec_output_new (launcher->mpi);
-  inf_sandbox_exec_async (launcher->sandbox, (const char *const *)argv, NULL, INF_SANDBOX_JOB_DIR,
-                          fds, cancellable, on_exited, g_object_ref (task));
-  close (pipe_fds[1]);
-  close_if_open (stdin_fd);
-  read_output (task);
+      run->n_open = 2;
+      g_task_set_task_data (task, run, (GDestroyNotify)run_free);
+      launcher->printed = inf_mpiexec_output_new (launcher->mpi);
+      inf_sandbox_exec_async (launcher->sandbox, (const char *const *)argv, NULL,
+                              INF_SANDBOX_JOB_DIR, fds, cancellable, on_exited,
+                              g_object_ref (task));
+      read_output (task, output);
+      read_output (task, launcher->errors);
+    }
+  else
+    g_task_return_error (task, error);
+  for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
+    if (fds[i] >= 0)
+      close (fds[i]);
 }
 
 /**

@@ -19,7 +19,8 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * network's participant 1.
  *
  * Signals:
- * `output` (GBytes *data): what the program printed; standard error comes in the same stream
+ * `output` (GBytes *data, gboolean is_error): what the program printed, and whether to standard
+ * error
  */
 
 InfJobLauncher *inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir);

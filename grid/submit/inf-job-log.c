@@ -8,39 +8,57 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* A log is two files. PATH has standard output and error as they came, for whoever wants to read
+ * it. PATH.turns has the places in it, 64 bits each, where one takes over from the other: the first
+ * is where standard error begins. */
+
 /* A job can print without end; its log can't fill the submitter's disk. */
 #define MAX_LOG_BYTES ((guint64)256 * 1024 * 1024)
 
-/* mpiexec explains an abort between lines of dashes, after what the program said itself. */
-#define BANNER "----------"
+#define TURNS_SUFFIX ".turns"
 
 struct _InfJobLog
 {
   int fd;
   guint64 size_bytes;
   gboolean is_full;
-  gboolean in_banner;
-  char *last_words;
-  InfProgressParser *parser;
+  int turns_fd;
+  guint64 n_turns;
+  InfEpilogue epilogue;
+  InfProgressParser *parsers[2]; /* of standard output and error */
   InfProgressLineFunc func;
   gpointer user_data;
 };
 
 static void
-on_line (const InfProgressLine *line, gpointer user_data)
+take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
 {
-  InfJobLog *log = user_data;
-
   if (line->kind == INF_PROGRESS_PLAIN)
-    {
-      log->in_banner = log->in_banner || g_str_has_prefix (line->text, BANNER);
-      if (!log->in_banner && *line->text)
-        {
-          g_free (log->last_words);
-          log->last_words = g_strdup (line->text);
-        }
-    }
+    inf_epilogue_add_line (&log->epilogue, line->text, is_error);
   log->func (line, log->user_data);
+}
+
+static void
+on_output_line (const InfProgressLine *line, gpointer user_data)
+{
+  take_line (user_data, line, FALSE);
+}
+
+static void
+on_error_line (const InfProgressLine *line, gpointer user_data)
+{
+  take_line (user_data, line, TRUE);
+}
+
+static int
+open_turns (const char *log_path, int flags, guint64 *ret_n_turns)
+{
+  g_autofree char *path = g_strconcat (log_path, TURNS_SUFFIX, NULL);
+  int fd = open (path, flags | O_CLOEXEC, 0600);
+  struct stat info;
+
+  *ret_n_turns = fd >= 0 && fstat (fd, &info) == 0 ? (guint64)info.st_size / sizeof (guint64) : 0;
+  return fd;
 }
 
 /**
@@ -57,8 +75,11 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 {
   struct stat info;
   int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  guint64 n_turns;
+  int turns_fd;
 
-  if (fd < 0 || fstat (fd, &info) != 0)
+  if (fd < 0 || fstat (fd, &info) != 0
+      || (turns_fd = open_turns (path, O_WRONLY | O_CREAT, &n_turns)) < 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
       if (fd >= 0)
@@ -70,7 +91,10 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   log->size_bytes = (guint64)info.st_size;
   log->func = func;
   log->user_data = user_data;
-  log->parser = inf_progress_parser_new (on_line, log);
+  log->turns_fd = turns_fd;
+  log->n_turns = n_turns;
+  log->parsers[0] = inf_progress_parser_new (on_output_line, log);
+  log->parsers[1] = inf_progress_parser_new (on_error_line, log);
   return log;
 }
 
@@ -83,7 +107,8 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 void
 inf_job_log_end_output (InfJobLog *log)
 {
-  inf_progress_parser_finish (log->parser);
+  inf_progress_parser_finish (log->parsers[0]);
+  inf_progress_parser_finish (log->parsers[1]);
 }
 
 /**
@@ -95,15 +120,23 @@ inf_job_log_close (InfJobLog *log)
 {
   if (!log)
     return;
-  inf_progress_parser_free (log->parser);
+  inf_progress_parser_free (log->parsers[0]);
+  inf_progress_parser_free (log->parsers[1]);
+  close (log->turns_fd);
   close (log->fd);
-  g_free (log->last_words);
+  inf_epilogue_clear (&log->epilogue);
   g_free (log);
 }
 
 static void
-append (InfJobLog *log, const char *data, gsize size_bytes)
+append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
 {
+  guint64 place = GUINT64_TO_LE (log->size_bytes);
+
+  if (is_error != (log->n_turns % 2 == 1)
+      && pwrite (log->turns_fd, &place, sizeof place, (off_t)(log->n_turns * sizeof place))
+             == sizeof place)
+    log->n_turns++;
   while (size_bytes > 0)
     {
       gssize n = write (log->fd, data, size_bytes);
@@ -125,21 +158,23 @@ append (InfJobLog *log, const char *data, gsize size_bytes)
  * inf_job_log_add:
  * @log: a log
  * @data: what the job printed, in pieces as they came
+ * @is_error: whether to standard error
  */
 void
-inf_job_log_add (InfJobLog *log, GBytes *data)
+inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
 {
   static const char notice[] = "\n[the log is full; what follows is not kept]\n";
   gsize size_bytes;
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
-  inf_progress_parser_feed (log->parser, bytes, size_bytes);
+  inf_progress_parser_feed (log->parsers[is_error ? 1 : 0], bytes, size_bytes);
   if (log->is_full)
     return;
-  append (log, bytes, MIN (size_bytes, MAX_LOG_BYTES - MIN (log->size_bytes, MAX_LOG_BYTES)));
-  if (log->size_bytes >= MAX_LOG_BYTES && !log->is_full)
+  append (log, bytes, MIN (size_bytes, MAX_LOG_BYTES - MIN (log->size_bytes, MAX_LOG_BYTES)),
+          is_error);
+  if (log->size_bytes + log->n_turns * sizeof (guint64) >= MAX_LOG_BYTES && !log->is_full)
     {
-      append (log, notice, sizeof notice - 1);
+      append (log, notice, sizeof notice - 1, TRUE);
       log->is_full = TRUE;
     }
 }
@@ -151,14 +186,77 @@ inf_job_log_get_size_bytes (const InfJobLog *log)
 }
 
 /**
- * inf_job_log_get_last_words:
+ * inf_job_log_get_epilogue:
  * @log: a log
  *
- * Returns: (transfer none) (nullable): the last line that the program printed before mpiexec began
- *   to explain
+ * Returns: (transfer none): what its lines say of the program's end; to be cleared before another
+ *   attempt
  */
-const char *
-inf_job_log_get_last_words (const InfJobLog *log)
+InfEpilogue *
+inf_job_log_get_epilogue (InfJobLog *log)
 {
-  return log->last_words;
+  return &log->epilogue;
+}
+
+static guint64
+read_turn (int fd, guint64 index)
+{
+  guint64 place;
+
+  if (pread (fd, &place, sizeof place, (off_t)(index * sizeof place)) != sizeof place)
+    return G_MAXUINT64;
+  return GUINT64_FROM_LE (place);
+}
+
+/**
+ * inf_job_log_split:
+ * @path: a log's file
+ * @offset: a place in it
+ * @data: what it has from there on, `ay`
+ *
+ * Returns: (transfer floating): @data in pieces, `a(bay)`, each with whether it is standard error's
+ */
+GVariant *
+inf_job_log_split (const char *path, guint64 offset, GVariant *data)
+{
+  GVariantBuilder pieces = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(bay)"));
+  gsize size_bytes;
+  const guint8 *bytes = g_variant_get_fixed_array (data, &size_bytes, 1);
+  guint64 next = 0, high;
+  int fd = open_turns (path, O_RDONLY, &high);
+
+  while (next < high)
+    {
+      guint64 middle = next + (high - next) / 2;
+      if (read_turn (fd, middle) <= offset)
+        next = middle + 1;
+      else
+        high = middle;
+    }
+  for (gsize at = 0; at < size_bytes; next++)
+    {
+      guint64 turn = read_turn (fd, next);
+      gsize end = (gsize)(CLAMP (turn, offset + at, offset + size_bytes) - offset);
+
+      g_variant_builder_add (
+          &pieces, "(b@ay)", next % 2 == 1,
+          g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, bytes + at, end - at, 1));
+      at = end;
+    }
+  if (fd >= 0)
+    close (fd);
+  return g_variant_builder_end (&pieces);
+}
+
+/**
+ * inf_job_log_remove:
+ * @path: the file of a log that is not open, and may not be there
+ */
+void
+inf_job_log_remove (const char *path)
+{
+  g_autofree char *turns = g_strconcat (path, TURNS_SUFFIX, NULL);
+
+  unlink (path);
+  unlink (turns);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/job/inf-progress-line.h"
+#include "grid/mpi/inf-epilogue.h"
 
 #include <glib.h>
 
@@ -13,9 +14,12 @@ InfJobLog *inf_job_log_open (const char *path, InfProgressLineFunc func, gpointe
 void inf_job_log_end_output (InfJobLog *log);
 void inf_job_log_close (InfJobLog *log);
 
-void inf_job_log_add (InfJobLog *log, GBytes *data);
+void inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);
-const char *inf_job_log_get_last_words (const InfJobLog *log);
+InfEpilogue *inf_job_log_get_epilogue (InfJobLog *log);
+
+GVariant *inf_job_log_split (const char *path, guint64 offset, GVariant *data);
+void inf_job_log_remove (const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLog, inf_job_log_close)
 

@@ -5,6 +5,7 @@
 #include "common/inf-tree.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-job-planner.h"
+#include "grid/submit/inf-job-log.h"
 
 #include <glib/gstdio.h>
 #include <sodium.h>
@@ -564,7 +565,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
     }
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
     return FALSE;
-  g_unlink (log);
+  inf_job_log_remove (log);
   return TRUE;
 }
 

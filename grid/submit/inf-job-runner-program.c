@@ -7,6 +7,7 @@
 #include <glib/gstdio.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 
 /* What a job's driver does with the program: the launcher, mpiexec's daemon on each host, the end.
  */
@@ -190,13 +191,13 @@ on_agent (InfAgentCall *call, gpointer user_data)
 }
 
 static void
-on_output (InfJobLauncher *launcher, GBytes *data, gpointer user_data)
+on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer user_data)
 {
   InfJobRunner *self = user_data;
 
   if (!self->log)
     return;
-  inf_job_log_add (self->log, data);
+  inf_job_log_add (self->log, data, is_error);
   inf_job_runner_tell (self, INF_JOB_NEWS_LOG);
 }
 
@@ -263,14 +264,41 @@ inf_job_runner_prepare_launcher (InfJobRunner *runner)
     g_warning ("job %s: %s", inf_job_get_name (runner->job), error->message);
 }
 
+/* Ranks fill one host after the other. Where slots are left free they may not, and processes that
+ * were spawned have numbers of their own: then no host is named rather than a wrong one. */
+static const char *
+find_failed_host (InfJob *job, const InfEpilogue *epilogue)
+{
+  GPtrArray *hosts = inf_job_get_hosts (job);
+  const char *name = NULL;
+  guint n_slots = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+
+      n_slots += host->slots;
+      if (hosts->len == 1)
+        return host->name;
+      if (!name && epilogue->has_rank && epilogue->rank < n_slots)
+        name = host->name;
+    }
+  return n_slots == inf_job_spec_count_ranks (inf_job_get_spec (job)) ? name : NULL;
+}
+
 static void
 tell_exit (InfJobRunner *self, guint round, int wait_status)
 {
+  const InfEpilogue *epilogue
+      = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
+  g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
+                                                find_failed_host (self->job, epilogue));
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .round = round,
     .status = wait_status,
-    .text = self->log ? inf_job_log_get_last_words (self->log) : NULL,
+    .text = text,
+    .flag = epilogue->is_aborted,
   };
 
   inf_job_runner_take_said (self);
@@ -400,6 +428,8 @@ run_program (InfJobRunner *self)
       launch_failed (self, inf_job_get_round (self->job), error);
       return;
     }
+  if (self->log)
+    inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
   self->program_is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
                               inf_job_answer_new (self, inf_job_get_round (self->job), NULL));

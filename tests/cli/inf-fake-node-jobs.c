@@ -156,6 +156,22 @@ on_read_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *
   return TRUE;
 }
 
+static gboolean
+on_read_output (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
+                guint64 offset, InfFakeNode *fake)
+{
+  g_auto (GVariantBuilder) pieces = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(bay)"));
+
+  if (offset < fake->log->len)
+    g_variant_builder_add (&pieces, "(b@ay)", FALSE,
+                           g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, fake->log->data + offset,
+                                                      MIN (fake->log->len - offset, LOG_PART_BYTES),
+                                                      1));
+  if (!inf_fake_node_fails (fake, invocation))
+    inf_fake_node_answer (invocation, g_variant_builder_end (&pieces));
+  return TRUE;
+}
+
 void
 inf_fake_node_connect_jobs (InfFakeNode *fake)
 {
@@ -169,6 +185,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },
     { fake->jobs, "handle-read-log", G_CALLBACK (on_read_log) },
+    { fake->jobs, "handle-read-output", G_CALLBACK (on_read_output) },
   };
 
   inf_fake_node_connect (fake, methods, G_N_ELEMENTS (methods));

@@ -70,6 +70,27 @@ test_what_a_rank_finds (void)
                  "10.77.0.3 * fir*400M\n*400M\nstack\n");
 }
 
+static void
+test_data_is_apart_from_the_rest (void)
+{
+  write_script ("mixed", "echo @infinity progress 0.5 half; echo data; echo trouble >&2; exit 3");
+  assert_prints ("infinity run ./mixed 2>errors; echo $?; grep -x trouble errors",
+                 "data\n3\ntrouble\n");
+  assert_prints ("infinity jobs rm mixed-1; infinity job show mixed-1", "*no job*");
+  assert_prints (
+      "infinity run ./nothing 2>errors; echo $?; infinity run ./errors 2>errors; echo $?",
+      "127\n126\n");
+}
+
+static void
+test_failures_are_explained (void)
+{
+  assert_prints ("infinity run -q --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
+                 "132\n*rank 1 on ash met an illegal instruction*newer processor*");
+  assert_prints ("infinity run --host elm,fir $mpi abort 0",
+                 "*is done*But rank 1 on fir called MPI_Abort*");
+}
+
 /* The program saves, and stays until its owner's grace time is over. No other host is allowed, so
  * there is no next attempt. */
 static void
@@ -121,6 +142,8 @@ add_tests (void)
   g_test_add_func ("/habits/several-programs", test_several_programs);
   g_test_add_func ("/habits/spawn", test_free_slots_are_for_spawning);
   g_test_add_func ("/habits/what-a-rank-finds", test_what_a_rank_finds);
+  g_test_add_func ("/habits/data-is-apart", test_data_is_apart_from_the_rest);
+  g_test_add_func ("/habits/failures-are-explained", test_failures_are_explained);
   g_test_add_func ("/habits/restart-files-come-home", test_restart_files_come_home);
   g_test_add_func ("/habits/restart-after-a-death", test_restart_after_a_death);
 }

@@ -48,7 +48,6 @@ test_ones_own_program (void)
   report = grid_read (grid, "oak", "out/report.txt");
   g_assert_cmpstr (report, ==, "[two words][--nodes][$HOME;`id`] 21\nbrought along\n");
   log = grid_call (grid, "oak", "job", "log", "mine-1", NULL);
-  g_assert_cmpstr (log->out, ==, run->out);
   g_assert_null (strstr (log->out, "plm:rsh"));
   for (guint rank = 0; rank < 6; rank++)
     {
@@ -57,6 +56,8 @@ test_ones_own_program (void)
 
       g_assert_nonnull (strstr (log->out, out));
       g_assert_nonnull (strstr (log->out, err));
+      g_assert_nonnull (strstr (run->out, out));
+      g_assert_nonnull (strstr (run->err, err));
     }
   grid_await_no_strangers (grid);
 }

@@ -45,7 +45,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 {
   inf_job_log_close (fixture->log);
   g_string_free (fixture->heard, TRUE);
-  g_unlink (fixture->path);
+  inf_job_log_remove (fixture->path);
   g_rmdir (fixture->dir);
   g_free (fixture->path);
   g_free (fixture->dir);
@@ -56,7 +56,15 @@ add (Fixture *fixture, const char *text)
 {
   g_autoptr (GBytes) bytes = g_bytes_new (text, strlen (text));
 
-  inf_job_log_add (fixture->log, bytes);
+  inf_job_log_add (fixture->log, bytes, FALSE);
+}
+
+static void
+add_error (Fixture *fixture, const char *text)
+{
+  g_autoptr (GBytes) bytes = g_bytes_new (text, strlen (text));
+
+  inf_job_log_add (fixture->log, bytes, TRUE);
 }
 
 static void
@@ -119,10 +127,33 @@ test_closing_calls_nobody (Fixture *fixture, gconstpointer data)
 static void
 test_last_words_are_the_programs (Fixture *fixture, gconstpointer data)
 {
-  g_assert_null (inf_job_log_get_last_words (fixture->log));
-  add (fixture, "reading\ntaskadd: line 3 is no number\n\n");
-  add (fixture, "--------------------------------------\nPrimary job terminated\n");
-  g_assert_cmpstr (inf_job_log_get_last_words (fixture->log), ==, "taskadd: line 3 is no number");
+  g_autofree char *frame = g_strnfill (74, '-');
+
+  add (fixture, "reading\nline 3 is no number\n*****\n\n");
+  add_error (fixture, frame);
+  add_error (fixture, "\nPrimary job terminated\n  Process name: [[7,1],3]\n");
+  add_error (fixture, frame);
+  add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
+  g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last words: line 3 is no number");
+}
+
+static void
+test_errors_are_told_from_output (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) part = g_variant_new_parsed ("[byte 2, 3, 4, 5]");
+  g_autoptr (GVariant) expected
+      = g_variant_new_parsed ("[(false, [byte 2]), (true, [3, 4]), (false, [5])]");
+
+  add_error (fixture, "0");
+  add (fixture, "12");
+  add_error (fixture, "3");
+  g_clear_pointer (&fixture->log, inf_job_log_close);
+  open_log (fixture);
+  add_error (fixture, "4");
+  add (fixture, "56");
+  g_autoptr (GVariant) pieces = inf_job_log_split (fixture->path, 2, part);
+  g_assert_cmpvariant (pieces, expected);
 }
 
 static void
@@ -147,6 +178,7 @@ main (int argc, char **argv)
        test_a_last_line_without_its_end_is_told_at_the_end);
   ADD ("closing-calls-nobody", test_closing_calls_nobody);
   ADD ("last-words-are-the-programs", test_last_words_are_the_programs);
+  ADD ("errors-are-told-from-output", test_errors_are_told_from_output);
   ADD ("a-place-that-is-gone-is-told", test_a_place_that_is_gone_is_told);
   return g_test_run ();
 }

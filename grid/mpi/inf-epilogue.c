@@ -1,0 +1,157 @@
+#include "grid/mpi/inf-epilogue.h"
+
+#include <signal.h>
+#include <string.h>
+
+/* mpiexec frames what it says with lines of so many dashes. */
+#define N_DASHES 74
+/* mpiexec and shells end with this and the number of the signal that ended their child. */
+#define SIGNAL_BASE 128
+
+void
+inf_epilogue_clear (InfEpilogue *self)
+{
+  g_free (self->last_words[0]);
+  g_free (self->last_words[1]);
+  g_free (self->library);
+  *self = (InfEpilogue){ 0 };
+}
+
+static const char *
+find_behind (const char *line, const char *words)
+{
+  const char *found = strstr (line, words);
+
+  return found ? found + strlen (words) : NULL;
+}
+
+/* The first that is named counts: the others end because of it. */
+static void
+take_rank (InfEpilogue *self, const char *number)
+{
+  if (self->has_rank || !number || !g_ascii_isdigit (*number))
+    return;
+  self->rank = (guint)g_ascii_strtoull (number, NULL, 10);
+  self->has_rank = TRUE;
+}
+
+static void
+read_mpiexec (InfEpilogue *self, const char *line)
+{
+  const char *aborter = find_behind (line, "MPI_ABORT was invoked on rank ");
+  const char *process = find_behind (line, "Process name: [");
+
+  self->is_aborted = self->is_aborted || aborter;
+  /* in another communicator a rank has another number */
+  if (strstr (line, "MPI_COMM_WORLD"))
+    take_rank (self, aborter);
+  take_rank (self, find_behind (line, " process rank "));
+  if (process && strchr (process, ','))
+    take_rank (self, strrchr (process, ',') + 1);
+}
+
+static void
+read_loader (InfEpilogue *self, const char *line)
+{
+  const char *library = find_behind (line, "error while loading shared libraries: ");
+  const char *version = find_behind (line, ": version `");
+
+  if (library && strstr (library, "No such file"))
+    self->library = g_strndup (library, strcspn (library, ":"));
+  else if (version && strstr (version, "' not found"))
+    self->library = g_strndup (version, strcspn (version, "'"));
+}
+
+/* Not a row of asterisks, and not Open MPI's own "[host:pid] …". */
+static gboolean
+says_something (const char *line)
+{
+  const char *colon = line + strcspn (line, " :");
+
+  if (*line == '[' && *colon == ':' && colon[1 + strspn (colon + 1, G_CSET_DIGITS)] == ']')
+    return FALSE;
+  for (; *line; line = g_utf8_next_char (line))
+    if (g_unichar_isalnum (g_utf8_get_char (line)))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_epilogue_add_line:
+ * @self: what is known so far
+ * @line: the next line of the output, UTF-8 without its end
+ * @is_error: whether it came on standard error
+ */
+void
+inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error)
+{
+  char **last_words = &self->last_words[is_error ? 1 : 0];
+
+  if (is_error && strspn (line, "-") == N_DASHES)
+    self->is_framed = !self->is_framed;
+  else if (is_error && self->is_framed)
+    read_mpiexec (self, line);
+  else if (says_something (line))
+    {
+      g_free (*last_words);
+      *last_words = g_strdup (line);
+    }
+  if (is_error && !self->library)
+    read_loader (self, line);
+}
+
+static const char *
+explain_status (guint exit_status)
+{
+  switch (exit_status)
+    {
+    case SIGNAL_BASE + SIGSEGV:
+      return "had a segmentation fault, which usually is a bad pointer or index";
+    case SIGNAL_BASE + SIGILL:
+      return "met an illegal instruction, which usually means that it was built for a newer "
+             "processor: build it without -march=native";
+    case SIGNAL_BASE + SIGFPE:
+      return "had an arithmetic exception, which usually is a division by zero";
+    case SIGNAL_BASE + SIGBUS:
+      return "had a bus error, which usually means that /dev/shm or a disk is full";
+    case SIGNAL_BASE + SIGKILL:
+      return "was killed, which usually means that memory ran out: try more --memory";
+    case SIGNAL_BASE + SIGABRT:
+      return "aborted, which usually is a failed assertion or an exception that nobody caught";
+    case SIGNAL_BASE + SIGSYS:
+      return "made a system call of another architecture, which jobs may not";
+    default:
+      return NULL;
+    }
+}
+
+/**
+ * inf_epilogue_explain:
+ * @self: after the last line
+ * @exit_status: mpiexec's
+ * @host: (nullable): where it happened
+ *
+ * Returns: (transfer full): who ended the job, what that usually means, and the program's last
+ *   words; as much of that as is known, which may be ""
+ */
+char *
+inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host)
+{
+  const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
+  const char *words = self->last_words[1] ? self->last_words[1] : self->last_words[0];
+
+  if (self->library && !what)
+    return g_strdup_printf ("it needs %s, which %s lacks", self->library, host ? host : "a host");
+  if (!what && !host && !self->has_rank)
+    return g_strdup (words ? words : "");
+
+  GString *text = g_string_new ("a rank");
+  if (self->has_rank)
+    g_string_printf (text, "rank %u", self->rank);
+  if (host)
+    g_string_append_printf (text, " on %s", host);
+  g_string_append_printf (text, " %s", what ? what : "failed");
+  if (words)
+    g_string_append_printf (text, "; last words: %s", words);
+  return g_string_free (text, FALSE);
+}

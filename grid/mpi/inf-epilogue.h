@@ -1,0 +1,34 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfEpilogue:
+ * @has_rank: whether mpiexec has named the rank that ended the job
+ * @rank: that one
+ * @is_aborted: whether it called MPI_Abort()
+ *
+ * How a program ended, as far as what it and mpiexec printed tells. All zero before the first line.
+ * A program can print anything: this is for people, and nothing is decided by it.
+ */
+typedef struct
+{
+  gboolean has_rank;
+  guint rank;
+  gboolean is_aborted;
+
+  /*< private >*/
+  gboolean is_framed;  /* mpiexec is speaking */
+  char *last_words[2]; /* on standard output and error */
+  char *library;       /* that the loader missed */
+} InfEpilogue;
+
+void inf_epilogue_clear (InfEpilogue *self);
+void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error);
+char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfEpilogue, inf_epilogue_clear)
+
+G_END_DECLS
