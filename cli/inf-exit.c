@@ -90,7 +90,7 @@ inf_exit_beside_program (InfExit status)
 int
 inf_exit_from_job (GVariant *job)
 {
-  const char *state = "", *code;
+  const char *state = "", *code = "";
   g_autoptr (GVariant) cause = NULL;
   gint32 number;
 
@@ -103,7 +103,11 @@ inf_exit_from_job (GVariant *job)
     return number;
   if (cause && g_variant_lookup (cause, "signal", "i", &number))
     return 128 + number;
-  if (cause && g_variant_lookup (cause, "code", "&s", &code) && g_str_equal (code, "time-limit"))
+  if (cause)
+    g_variant_lookup (cause, "code", "&s", &code);
+  if (g_str_equal (code, "unfit-program"))
+    return INF_EXIT_NOT_EXECUTABLE;
+  if (g_str_equal (code, "time-limit"))
     return INF_EXIT_TIME_LIMIT;
   return INF_EXIT_BESIDE_PROGRAM;
 }

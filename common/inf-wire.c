@@ -71,8 +71,21 @@ GBytes *
 inf_wire_encode_extended (guint8 kind, GVariant *body, guint8 number, GVariant *addition)
 {
   GVariant *entry = g_variant_new ("(y@ay)", number, addition);
-  GVariant *additions = g_variant_new_array (NULL, &entry, 1);
 
+  return inf_wire_encode_with_additions (kind, body, g_variant_new_array (NULL, &entry, 1));
+}
+
+/**
+ * inf_wire_encode_with_additions:
+ * @kind: what the body is
+ * @body: the body; floating is sunk and freed
+ * @additions: of type "a(yay)", each with its number; floating is sunk and freed
+ *
+ * Returns: (transfer full): as inf_wire_encode_extended()
+ */
+GBytes *
+inf_wire_encode_with_additions (guint8 kind, GVariant *body, GVariant *additions)
+{
   return encode (LAYOUT_EXTENDED, kind, g_variant_new_tuple ((GVariant *[]){ body, additions }, 2));
 }
 

@@ -5,6 +5,7 @@
 G_BEGIN_DECLS
 
 GBytes *inf_wire_encode (guint8 kind, GVariant *body);
+GBytes *inf_wire_encode_with_additions (guint8 kind, GVariant *body, GVariant *additions);
 GBytes *inf_wire_encode_extended (guint8 kind, GVariant *body, guint8 number, GVariant *addition);
 GVariant *inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type,
                            gsize max_size_bytes, GError **error);

@@ -99,6 +99,8 @@ describe_obstacle (GVariant *cause)
     /* Translators: of a computer that a job can't use, after its name and a colon; so are those
        that follow */
     { "failed-before", N_ ("refused this job or failed it before") },
+    { "excluded", N_ ("is excluded") },
+    { "unknown-host", N_ ("is not in the grid") },
     { "not-alive", N_ ("can’t be reached") },
     { "not-hosting", N_ ("takes no jobs now") },
     { "older-release", N_ ("has a release of Infinity that is too old for this one") },
@@ -168,6 +170,13 @@ describe_few_hosts (GVariant *cause)
       get_number (cause, "found"), n_asked);
 
   return *unusable ? g_strdup_printf ("%s (%s).", found, unusable) : g_strdup_printf ("%s.", found);
+}
+
+static char *
+describe_many_ranks (GVariant *cause)
+{
+  return g_strdup_printf (_ ("There are slots for %u of the %u processes."),
+                          get_number (cause, "found"), get_number (cause, "asked"));
 }
 
 static char *
@@ -247,6 +256,7 @@ describe_plain (const char *code)
   static const Phrase phrases[] = {
     { "staging-failed", N_ ("The files could not be read.") },
     { "launching-failed", N_ ("The program could not be started.") },
+    { "unfit-program", N_ ("No computer can run this program.") },
     { "launching-late", N_ ("The program did not start in time.") },
     { "restarted", N_ ("Infinity was restarted meanwhile.") },
     { "node-stopped", N_ ("Infinity was stopped on this computer while it ran.") },
@@ -311,6 +321,8 @@ describe_alone (GVariant *cause, const char *code, guint depth)
 
   if (g_str_equal (code, "too-few-hosts"))
     return describe_few_hosts (cause);
+  if (g_str_equal (code, "too-many-ranks"))
+    return describe_many_ranks (cause);
   if (g_str_equal (code, "too-few-credits"))
     return describe_few_credits (cause);
   if (g_str_equal (code, "time-limit"))

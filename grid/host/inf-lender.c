@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/host/inf-host-lease-private.h"
+#include "grid/host/inf-libraries.h"
 
 #include <glib/gstdio.h>
 #include <sodium.h>
@@ -252,6 +253,15 @@ on_request (InfLinkCall *call, gpointer user_data)
                                &error))
     {
       inf_link_call_return_error (call, error);
+      return;
+    }
+  const char *missing = inf_libraries_find_missing (request.libraries);
+  if (missing)
+    {
+      inf_host_lease_refuse (call, INF_ERROR_REFUSED,
+                             "the program needs %s, which %s lacks; bring it with --input and "
+                             "--env LD_LIBRARY_PATH=/job",
+                             missing, self->node_name);
       return;
     }
   if (!needs_no_asking (self, call, &request))

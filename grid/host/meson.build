@@ -9,6 +9,7 @@ grid_host_lib = static_library('inf-grid-host',
   'inf-lease-dir.c',
   'inf-lease-log.c',
   'inf-lender.c',
+  'inf-libraries.c',
   'inf-live-files.c',
   'inf-meter-host.c',
   dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])

@@ -77,6 +77,7 @@ typedef struct
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case price
  * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, text, cause: the reason and what would satisfy; flag:
  * whether waiting can help
+ * @INF_JOB_EVENT_PROGRAM_UNFIT: no host was asked for a lease, as none could run it; code, text
  * @INF_JOB_EVENT_LEASED: host, lease_id
  * @INF_JOB_EVENT_LEASE_REFUSED: host, code, text: the refusal or why there was no answer
  * @INF_JOB_EVENT_STAGED: host
@@ -119,6 +120,7 @@ typedef enum
   INF_JOB_EVENT_TICK,
   INF_JOB_EVENT_PLANNED,
   INF_JOB_EVENT_PLAN_IMPOSSIBLE,
+  INF_JOB_EVENT_PROGRAM_UNFIT,
   INF_JOB_EVENT_LEASED,
   INF_JOB_EVENT_LEASE_REFUSED,
   INF_JOB_EVENT_STAGED,

@@ -167,6 +167,11 @@ inf_job_turn_in_leasing (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *
 {
   switch (event->type)
     {
+    case INF_JOB_EVENT_PROGRAM_UNFIT:
+      g_ptr_array_set_size (turn->job->hosts, 0);
+      inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, event->code, event->text,
+                        inf_job_cause_of_host ("unfit-program", NULL, event->text));
+      return;
     case INF_JOB_EVENT_LEASED:
       if (!host || host->is_ready || !event->lease_id)
         return;

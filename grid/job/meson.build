@@ -1,4 +1,5 @@
 grid_job_lib = static_library('inf-grid-job',
+  'inf-executable.c',
   'inf-file-list.c',
   'inf-job-ending.c',
   'inf-job-event.c',

@@ -4,6 +4,7 @@
 #include "common/inf-name-list.h"
 #include "common/inf-wire.h"
 #include "grid/lease/inf-market-kinds.h"
+#include "grid/job/inf-executable.h"
 
 #include <string.h>
 
@@ -13,6 +14,9 @@
 #define MAX_TEXT_BYTES 128
 /* Hosts that don't know of it don't say that they let jobs out, and are not asked. */
 #define ADDITION_INTERNET 1
+/* Names with spaces between them. Where a host doesn't know of it, its loader tells later. */
+#define ADDITION_LIBRARIES 2
+#define MAX_LIBRARIES_BYTES 900
 
 void
 inf_lease_request_init (InfLeaseRequest *request)
@@ -33,6 +37,7 @@ inf_lease_request_clear (InfLeaseRequest *request)
   g_free (request->arch);
   g_free (request->open_mpi_series);
   g_free (request->internet);
+  g_strfreev (request->libraries);
   inf_lease_request_init (request);
 }
 
@@ -63,12 +68,23 @@ inf_lease_request_encode (const InfLeaseRequest *request)
       request->slots, request->memory_bytes, request->max_price_ucredits, request->duration_us,
       text_or_empty (request->program), text_or_empty (request->arch),
       text_or_empty (request->open_mpi_series));
+  g_auto (GVariantBuilder) additions = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yay)"));
+  g_autoptr (GString) libraries = g_string_new (NULL);
 
-  if (!request->internet)
+  for (char **name = request->libraries; name && *name; name++)
+    if (libraries->len + strlen (*name) < MAX_LIBRARIES_BYTES)
+      g_string_append_printf (libraries, "%s%s", libraries->len > 0 ? " " : "", *name);
+  if (!request->internet && libraries->len == 0)
     return inf_wire_encode (INF_KIND_LEASE_REQUEST, body);
-  return inf_wire_encode_extended (
-      INF_KIND_LEASE_REQUEST, body, ADDITION_INTERNET,
-      inf_wire_variant_from_data (request->internet, strlen (request->internet)));
+  if (request->internet)
+    g_variant_builder_add (
+        &additions, "(y@ay)", ADDITION_INTERNET,
+        inf_wire_variant_from_data (request->internet, strlen (request->internet)));
+  if (libraries->len > 0)
+    g_variant_builder_add (&additions, "(y@ay)", ADDITION_LIBRARIES,
+                           inf_wire_variant_from_data (libraries->str, libraries->len));
+  return inf_wire_encode_with_additions (INF_KIND_LEASE_REQUEST, body,
+                                         g_variant_builder_end (&additions));
 }
 
 /* A word that can stand in a message to a person: short, printable, without spaces. */
@@ -123,6 +139,25 @@ read_internet (GBytes *bytes, char **ret_names, GError **error)
   return TRUE;
 }
 
+static gboolean
+read_libraries (GBytes *bytes, char ***ret_names, GError **error)
+{
+  g_autoptr (GBytes) found = inf_wire_find_addition (bytes, REQUEST_TYPE, ADDITION_LIBRARIES);
+  gsize size = found ? g_bytes_get_size (found) : 0;
+  g_autofree char *text = size ? g_strndup (g_bytes_get_data (found, NULL), size) : NULL;
+  g_auto (GStrv) names = text ? g_strsplit (text, " ", -1) : NULL;
+
+  for (char **name = names; name && *name; name++)
+    if (!inf_library_name_is_plain (*name))
+      {
+        g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                             "lease request for a library without a plain name");
+        return FALSE;
+      }
+  *ret_names = g_steal_pointer (&names);
+  return TRUE;
+}
+
 /**
  * inf_lease_request_decode:
  * @request: (out): the request, to be cleared; left alone on failure
@@ -148,8 +183,9 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
   gsize job_id_size;
   const void *job_id_data = g_variant_get_fixed_array (job_id, &job_id_size, 1);
   g_autofree char *internet = NULL;
+  g_auto (GStrv) libraries = NULL;
   if (!check_ranges (job_id_size, slots, duration_us, error)
-      || !read_internet (bytes, &internet, error))
+      || !read_internet (bytes, &internet, error) || !read_libraries (bytes, &libraries, error))
     return FALSE;
   if (!is_plain_word (program) || !is_plain_word (arch) || !is_plain_word (series))
     {
@@ -167,6 +203,7 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
   request->arch = text_or_null (arch);
   request->open_mpi_series = text_or_null (series);
   request->internet = g_steal_pointer (&internet);
+  request->libraries = g_steal_pointer (&libraries);
   return TRUE;
 }
 

@@ -24,6 +24,8 @@ G_BEGIN_DECLS
  * @open_mpi_series: (nullable): the Open MPI series needed, "4.1"; %NULL: any
  * @internet: (nullable): which hosts of the internet the job wants to reach
  * (common/inf-name-list.c); %NULL: none
+ * @libraries: (nullable) (array zero-terminated=1): shared libraries that the host must have; as
+ * many travel as there is room for
  *
  * What a client asks a host for. It travels unsigned, over a link that says who asks.
  */
@@ -38,6 +40,7 @@ typedef struct
   char *arch;
   char *open_mpi_series;
   char *internet;
+  char **libraries;
 } InfLeaseRequest;
 
 void inf_lease_request_init (InfLeaseRequest *request);

@@ -4,6 +4,7 @@
 #include "common/inf-paths.h"
 #include "grid/submit/inf-job-planner.h"
 #include "grid/submit/inf-job-stager.h"
+#include "grid/submit/inf-job-needs.h"
 
 #include <string.h>
 
@@ -208,7 +209,7 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-lease_one (InfJobRunner *self, const InfJobAction *action, const InfJobHost *host)
+lease_one (InfJobRunner *self, guint round, const InfJobHost *host, char **libraries)
 {
   InfPublicKey key;
   g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (self->context, &host->peer_id, &key);
@@ -217,7 +218,7 @@ lease_one (InfJobRunner *self, const InfJobAction *action, const InfJobHost *hos
   if (!endpoint)
     {
       inf_job_answer_later (
-          inf_job_answer_for (self, action, host), INF_JOB_EVENT_LEASE_REFUSED,
+          inf_job_answer_new (self, round, &host->peer_id), INF_JOB_EVENT_LEASE_REFUSED,
           g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "%s has left the grid", host->name));
       return;
     }
@@ -225,15 +226,36 @@ lease_one (InfJobRunner *self, const InfJobAction *action, const InfJobHost *hos
   keep_client (self, client);
   inf_lease_request_init (&request);
   inf_job_planner_fill_request (self->context, self->job, host, &request);
+  request.libraries = g_strdupv (libraries);
   inf_lease_client_request_async (client, &request, self->cancellable, on_leased,
-                                  inf_job_answer_for (self, action, host));
+                                  inf_job_answer_new (self, round, &host->peer_id));
+}
+
+static void
+on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfJobAnswer *answer = user_data;
+  InfJobRunner *self = answer->runner;
+  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  g_autoptr (GError) error = NULL;
+  g_auto (GStrv) libraries = inf_job_needs_find_finish (result, &error);
+
+  if (answer->round == inf_job_get_round (self->job)
+      && inf_job_get_state (self->job) == INF_JOB_LEASING)
+    {
+      for (guint i = 0; libraries && i < hosts->len; i++)
+        lease_one (self, answer->round, hosts->pdata[i], libraries);
+      if (!libraries)
+        inf_job_runner_answer (answer, INF_JOB_EVENT_PROGRAM_UNFIT, error);
+    }
+  inf_job_answer_free (answer);
 }
 
 void
 inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
 {
-  for (guint i = 0; i < action->hosts->len; i++)
-    lease_one (runner, action, action->hosts->pdata[i]);
+  inf_job_needs_find_async (inf_job_get_spec (runner->job), on_needs_found,
+                            inf_job_answer_new (runner, action->round, NULL));
 }
 
 /* Everybody who is in the job network: the launcher here, then the hosts. */

@@ -230,6 +230,7 @@ copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
   to->arch = g_strdup (from->arch);
   to->open_mpi_series = g_strdup (from->open_mpi_series);
   to->internet = g_strdup (from->internet);
+  to->libraries = g_strdupv (from->libraries);
 }
 
 /**

@@ -1,6 +1,7 @@
 grid_submit_lib = static_library('inf-grid-submit',
   'inf-job-launcher.c',
   'inf-job-log.c',
+  'inf-job-needs.c',
   'inf-job-planner.c',
   'inf-job-queue.c',
   'inf-job-runner-ending.c',

@@ -91,6 +91,25 @@ test_failures_are_explained (void)
                  "*is done*But rank 1 on fir called MPI_Abort*");
 }
 
+static void
+test_libraries (void)
+{
+  assert_prints ("echo 'int foo (void) { return 0; }' >foo.c\n"
+                 "echo 'int foo (void); int main (void) { return foo (); }' >main.c\n"
+                 "for name in libfoo.so.3 libmpich.so.12; do cc -shared -o $name foo.c; done\n"
+                 "cc -c main.c; cc -o plain main.o libfoo.so.3; cc -o mpich main.o libmpich.so.12\n"
+                 "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
+                 "");
+  assert_prints ("infinity run ./mpich; echo $?", "*linked with MPICH*before it ran*126\n");
+  assert_prints ("infinity run --host ash ./plain",
+                 "*needs libfoo.so.3, which ash lacks*before it ran*");
+  assert_prints ("infinity run --host ash ./origin; echo $?",
+                 "*needs libfoo.so.3, which ash lacks*127\n");
+  assert_prints ("infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
+  assert_prints ("infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=/job ./plain; echo $?",
+                 "0\n");
+}
+
 /* The program saves, and stays until its owner's grace time is over. No other host is allowed, so
  * there is no next attempt. */
 static void
@@ -144,6 +163,7 @@ add_tests (void)
   g_test_add_func ("/habits/what-a-rank-finds", test_what_a_rank_finds);
   g_test_add_func ("/habits/data-is-apart", test_data_is_apart_from_the_rest);
   g_test_add_func ("/habits/failures-are-explained", test_failures_are_explained);
+  g_test_add_func ("/habits/libraries", test_libraries);
   g_test_add_func ("/habits/restart-files-come-home", test_restart_files_come_home);
   g_test_add_func ("/habits/restart-after-a-death", test_restart_after_a_death);
 }

@@ -1,0 +1,47 @@
+#include "grid/host/inf-libraries.h"
+
+#include <dlfcn.h>
+#include <string.h>
+
+/* Where the loader looks for what its cache does not have. */
+static gboolean
+is_in_search_path (const char *name)
+{
+  void *program = dlopen (NULL, RTLD_LAZY);
+  gboolean is_there = FALSE;
+  Dl_serinfo sizes = { .dls_size = sizeof sizes };
+
+  dlinfo (program, RTLD_DI_SERINFOSIZE, &sizes);
+  g_autofree Dl_serinfo *search = g_malloc0 (MAX (sizes.dls_size, sizeof sizes));
+  *search = sizes;
+  dlinfo (program, RTLD_DI_SERINFO, search);
+  for (guint i = 0; !is_there && i < search->dls_cnt; i++)
+    {
+      g_autofree char *path = g_build_filename (search->dls_serpath[i].dls_name, name, NULL);
+      is_there = g_file_test (path, G_FILE_TEST_EXISTS);
+    }
+  dlclose (program);
+  return is_there;
+}
+
+/**
+ * inf_libraries_find_missing:
+ * @names: (nullable) (array zero-terminated=1): plain names of shared libraries
+ *
+ * Loads none of them. It reads what every start of a program reads, which is in memory therefore.
+ *
+ * Returns: (transfer none) (nullable): the first that this machine certainly lacks
+ */
+const char *
+inf_libraries_find_missing (char **names)
+{
+  g_autofree char *cache = NULL;
+  gsize size_bytes;
+
+  if (!names || !g_file_get_contents ("/etc/ld.so.cache", &cache, &size_bytes, NULL))
+    return NULL;
+  for (; *names; names++)
+    if (!memmem (cache, size_bytes, *names, strlen (*names) + 1) && !is_in_search_path (*names))
+      return *names;
+  return NULL;
+}

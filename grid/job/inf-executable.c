@@ -1,0 +1,117 @@
+#include "grid/job/inf-executable.h"
+
+#include <elf.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Reads as much of ELF as the loader does to find libraries (System V ABI, chapter 5). Nothing is
+ * mapped: a compiler may be rewriting the file. */
+
+#define MAX_SEGMENTS 64
+#define MAX_ENTRIES 512
+#define MAX_STRING_BYTES 4096
+#define MAX_NAME_BYTES 100
+
+/* Returns: how many items were there */
+static gsize
+read_items (int fd, guint64 offset, void *items, gsize item_bytes, gsize n_items)
+{
+  gssize n = offset <= G_MAXINT64 ? pread (fd, items, item_bytes * n_items, (off_t)offset) : 0;
+
+  return n > 0 ? (gsize)n / item_bytes : 0;
+}
+
+/**
+ * inf_library_name_is_plain:
+ * @name: from anyone
+ *
+ * Returns: whether it is like "libstdc++.so.6": no path, and fit for a message
+ */
+gboolean
+inf_library_name_is_plain (const char *name)
+{
+  gsize length = strspn (name, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._");
+
+  return length > 0 && length <= MAX_NAME_BYTES && !name[length];
+}
+
+/* A home directory or /opt is nothing that a job sees. */
+static gboolean
+leads_into_sandbox (const char *search_path)
+{
+  g_auto (GStrv) dirs = g_strsplit (search_path, ":", -1);
+
+  for (char **dir = dirs; *dir; dir++)
+    if (**dir != '/' || g_str_has_prefix (*dir, "/usr") || g_str_has_prefix (*dir, "/lib")
+        || g_str_has_prefix (*dir, "/job"))
+      return TRUE;
+  return FALSE;
+}
+
+static void
+read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *segments,
+              gsize n_segments)
+{
+  Elf64_Dyn entries[MAX_ENTRIES];
+  gsize n_entries = read_items (fd, offset, entries, sizeof *entries, MAX_ENTRIES);
+  guint64 address = 0, strings = 0;
+
+  for (gsize i = 0; i < n_entries && entries[i].d_tag != DT_NULL; i++)
+    if (entries[i].d_tag == DT_STRTAB)
+      address = entries[i].d_un.d_ptr;
+  for (gsize i = 0; i < n_segments; i++)
+    if (segments[i].p_type == PT_LOAD && address - segments[i].p_vaddr < segments[i].p_filesz)
+      strings = segments[i].p_offset + (address - segments[i].p_vaddr);
+
+  for (gsize i = 0; strings > 0 && i < n_entries && entries[i].d_tag != DT_NULL; i++)
+    {
+      gboolean is_path = entries[i].d_tag == DT_RPATH || entries[i].d_tag == DT_RUNPATH;
+      char text[MAX_STRING_BYTES + 1];
+
+      if (!is_path && entries[i].d_tag != DT_NEEDED)
+        continue;
+      text[read_items (fd, strings + entries[i].d_un.d_val, text, 1, MAX_STRING_BYTES)] = '\0';
+      if (is_path)
+        self->has_own_path = self->has_own_path || leads_into_sandbox (text);
+      else if (inf_library_name_is_plain (text))
+        g_ptr_array_add (self->libraries, g_strdup (text));
+    }
+}
+
+/**
+ * inf_executable_read:
+ * @fd: any file
+ *
+ * Returns: (transfer full) (nullable): what it needs; %NULL unless it is 64-bit ELF in this
+ * machine's byte order, for a script for example
+ */
+InfExecutable *
+inf_executable_read (int fd)
+{
+  Elf64_Ehdr header;
+  Elf64_Phdr segments[MAX_SEGMENTS];
+
+  if (read_items (fd, 0, &header, sizeof header, 1) != 1
+      || memcmp (header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_ident[EI_CLASS] != ELFCLASS64
+      || header.e_phentsize != sizeof *segments)
+    return NULL;
+
+  InfExecutable *self = g_new0 (InfExecutable, 1);
+  gsize n_segments = read_items (fd, header.e_phoff, segments, sizeof *segments,
+                                 MIN (header.e_phnum, MAX_SEGMENTS));
+  self->machine = header.e_machine;
+  self->libraries = g_ptr_array_new_with_free_func (g_free);
+  for (gsize i = 0; i < n_segments; i++)
+    if (segments[i].p_type == PT_DYNAMIC)
+      read_dynamic (self, fd, segments[i].p_offset, segments, n_segments);
+  return self;
+}
+
+void
+inf_executable_free (InfExecutable *self)
+{
+  if (!self)
+    return;
+  g_ptr_array_unref (self->libraries);
+  g_free (self);
+}

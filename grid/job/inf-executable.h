@@ -1,0 +1,29 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfExecutable:
+ * @machine: the processor that it is for, as ELF numbers them
+ * @libraries: (element-type utf8): the shared libraries that it names, those with plain names
+ * @has_own_path: whether it looks for them in places of its own that a job can have
+ *
+ * What a program's file tells of what it needs.
+ */
+typedef struct
+{
+  guint machine;
+  GPtrArray *libraries;
+  gboolean has_own_path;
+} InfExecutable;
+
+InfExecutable *inf_executable_read (int fd);
+void inf_executable_free (InfExecutable *self);
+
+gboolean inf_library_name_is_plain (const char *name);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExecutable, inf_executable_free)
+
+G_END_DECLS

@@ -1,0 +1,102 @@
+#include "grid/submit/inf-job-needs.h"
+
+#include "common/inf-error.h"
+#include "grid/job/inf-executable.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+/* What the files of a job's own programs tell before anything is leased. Where they leave a doubt,
+ * the job runs, and the loader has the last word. */
+
+static InfExecutable *
+read_executable (const char *path)
+{
+  int fd = g_path_is_absolute (path) ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+
+  if (fd < 0)
+    return NULL;
+  InfExecutable *executable = inf_executable_read (fd);
+  close (fd);
+  return executable;
+}
+
+/* Under Open MPI's mpiexec each of its processes would take itself for the only one. */
+static gboolean
+is_of_mpich (const char *library)
+{
+  return g_str_has_prefix (library, "libmpich") || g_str_equal (library, "libmpi.so.12");
+}
+
+static gboolean
+add_needs (const InfJobSpec *spec, const char *path, GStrvBuilder *libraries, GError **error)
+{
+  g_autoptr (InfExecutable) program = read_executable (path);
+  g_autoptr (InfExecutable) native = program ? read_executable ("/proc/self/exe") : NULL;
+  gboolean steers_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
+                           || g_environ_getenv (spec->env, "LD_PRELOAD");
+
+  if (native && native->machine != program->machine)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                   "%s is built for another kind of processor: build it on this machine", path);
+      return FALSE;
+    }
+  for (guint i = 0; program && !steers_loader && i < program->libraries->len; i++)
+    {
+      if (is_of_mpich (program->libraries->pdata[i]))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                       "%s is linked with MPICH: build it with mpicc.openmpi", path);
+          return FALSE;
+        }
+      if (!program->has_own_path)
+        g_strv_builder_add (libraries, program->libraries->pdata[i]);
+    }
+  return TRUE;
+}
+
+static void
+find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const InfJobSpec *spec = task_data;
+  g_autoptr (GStrvBuilder) libraries = g_strv_builder_new ();
+  GError *error = NULL;
+  gboolean is_fit = add_needs (spec, spec->program, libraries, &error);
+
+  for (guint i = 0; is_fit && i < spec->commands->len; i++)
+    is_fit
+        = add_needs (spec, ((InfJobCommand *)spec->commands->pdata[i])->program, libraries, &error);
+  if (is_fit)
+    g_task_return_pointer (task, g_strv_builder_end (libraries), (GDestroyNotify)g_strfreev);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_job_needs_find_async:
+ * @spec: whose programs are looked at
+ * @callback: when that is done
+ * @user_data: for @callback
+ */
+void
+inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+
+  g_task_set_task_data (task, inf_job_spec_ref (spec), (GDestroyNotify)inf_job_spec_unref);
+  g_task_run_in_thread (task, find_in_thread);
+}
+
+/**
+ * inf_job_needs_find_finish:
+ * @result: what the callback was given
+ * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
+ *
+ * Returns: (transfer full) (nullable): the shared libraries that hosts must have
+ */
+char **
+inf_job_needs_find_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
+}

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "grid/job/inf-job-spec.h"
+
+#include <gio/gio.h>
+
+G_BEGIN_DECLS
+
+void inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpointer user_data);
+char **inf_job_needs_find_finish (GAsyncResult *result, GError **error);
+
+G_END_DECLS
