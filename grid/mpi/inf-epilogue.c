@@ -151,7 +151,8 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (host)
     g_string_append_printf (text, " on %s", host);
   g_string_append_printf (text, " %s", what ? what : "failed");
-  if (words)
+  /* after other signals they are the end of some library's backtrace */
+  if (words && (self->is_aborted || !what || exit_status == SIGNAL_BASE + SIGABRT))
     g_string_append_printf (text, "; last words: %s", words);
   return g_string_free (text, FALSE);
 }

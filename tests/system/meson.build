@@ -89,6 +89,10 @@ test('grid-debians',
   executable('test-inf-debians', 'test-inf-debians.c', dependencies: grid_fixture_dep),
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
+# what people type, with Open MPI 5
+test('grid-habits-trixie', system_programs['inf-habits'], args: ['-m', 'slow'], suite: 'slow',
+  protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
+
 # a whole minute of standing still
 test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 150, depends: system_depends, is_parallel: false)

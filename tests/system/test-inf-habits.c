@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-/* What people type on a cluster, typed at a shell on oak. elm, ash and fir lend two slots each. */
+/* What people type on a cluster, typed at a shell on oak. elm, ash and fir lend two slots each.
+ * With "-m slow" they have Debian 13, whose Open MPI has other words and ways. */
 
 static Grid *grid;
 
@@ -18,7 +19,10 @@ assert_prints (const char *script, const char *expected)
   lab_fixture_sh (grid->lab, "oak", whole, NULL);
   g_autofree char *printed = grid_read (grid, "oak", "printed");
   if (!g_pattern_match_simple (expected, printed))
-    g_test_fail_printf ("“%s” printed “%s”, not “%s”", script, printed, expected);
+    {
+      g_printerr ("“%s” printed “%s”, not “%s”\n", script, printed, expected);
+      g_test_fail ();
+    }
 }
 
 static void
@@ -151,9 +155,29 @@ test_restart_after_a_death (void)
 }
 
 static void
+skip_debian_13 (void)
+{
+  g_test_skip ("it takes, once: ./dev on trixie build");
+}
+
+static void
 add_tests (void)
 {
-  grid = grid_start (4);
+  g_autofree char *system
+      = g_build_filename (g_get_user_cache_dir (), "infinity", "tree-trixie", NULL);
+
+  if (g_test_slow () && !g_file_test (system, G_FILE_TEST_IS_DIR))
+    {
+      g_test_add_func ("/habits/debian-13", skip_debian_13);
+      return;
+    }
+  grid = grid_new (4);
+  for (guint i = 1; g_test_slow () && i <= grid->n_members; i++)
+    grid_set_system (grid, grid_host (grid, i), system);
+  grid_found (grid, NULL);
+  for (guint i = 2; i <= grid->n_members; i++)
+    grid_join (grid, grid_host (grid, i));
+  grid_await_peers (grid);
   grid_set_hosting (grid, "oak", FALSE);
   for (guint i = 2; i <= grid->n_members; i++)
     grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);
