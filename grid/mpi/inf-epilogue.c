@@ -42,6 +42,8 @@ read_mpiexec (InfEpilogue *self, const char *line)
   const char *process = find_behind (line, "Process name: [");
 
   self->is_aborted = self->is_aborted || aborter;
+  if (strstr (line, "has lost communication with a remote daemon"))
+    self->has_lost_daemon = TRUE;
   /* in another communicator a rank has another number */
   if (strstr (line, "MPI_COMM_WORLD"))
     take_rank (self, aborter);
@@ -140,6 +142,8 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
   const char *words = self->last_words[1] ? self->last_words[1] : self->last_words[0];
 
+  if (self->has_lost_daemon && !self->has_rank)
+    return g_strdup ("Open MPI lost its daemon on a host");
   if (self->library && !what)
     return g_strdup_printf ("it needs %s, which %s lacks", self->library, host ? host : "a host");
   if (!what && !host && !self->has_rank)

@@ -9,15 +9,17 @@ G_BEGIN_DECLS
  * @has_rank: whether mpiexec has named the rank that ended the job
  * @rank: that one
  * @is_aborted: whether it called MPI_Abort()
+ * @has_lost_daemon: whether mpiexec gave up because one of its daemons was gone
  *
  * How a program ended, as far as what it and mpiexec printed tells. All zero before the first line.
- * A program can print anything: this is for people, and nothing is decided by it.
+ * A program can print anything: no host is blamed, and nothing is paid, because of this.
  */
 typedef struct
 {
   gboolean has_rank;
   guint rank;
   gboolean is_aborted;
+  gboolean has_lost_daemon;
 
   /*< private >*/
   gboolean is_framed;  /* mpiexec is speaking */

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/sandbox/inf-sandbox-config.h"
+#include "grid/mpi/inf-open-mpi-private.h"
 
 #include <string.h>
 
@@ -77,41 +78,54 @@ host_list (const InfLaunch *launch)
   return g_string_free (list, FALSE);
 }
 
-/* To mpiexec a lone ":" begins another program, and nothing escapes it: a shell puts it back among
- * the arguments. Its script has numbers of parameters only, no word of anybody's. */
+/* A shell chooses the command by its rank, and puts back each ":", which nothing hides from
+ * mpiexec. Its script has numbers only, no word of anybody's: these are its parameters. */
 static void
-add_colon_restorer (GPtrArray *argv, const char *const *args)
+add_shell (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands)
 {
-  g_autoptr (GString) script = g_string_new ("exec \"$0\"");
+  g_autoptr (GString) script = g_string_new (NULL);
+  guint n_words = 0, n_ranks = 0;
 
-  for (guint n_passed = 0; *args; args++)
-    if (g_str_equal (*args, ":"))
-      g_string_append (script, " :");
-    else
-      g_string_append_printf (script, " \"${%u}\"", ++n_passed);
+  for (guint i = 0; i < n_commands; i++)
+    {
+      n_ranks += commands[i].n_ranks;
+      if (i + 1 < n_commands)
+        g_string_append_printf (script, "[ $OMPI_COMM_WORLD_RANK -lt %u ] && ", n_ranks);
+      g_string_append_printf (script, "exec \"${%u}\"", n_words++);
+      for (const char *const *word = commands[i].args; word && *word; word++)
+        if (g_str_equal (*word, ":"))
+          g_string_append (script, " :");
+        else
+          g_string_append_printf (script, " \"${%u}\"", n_words++);
+      g_string_append (script, "; ");
+    }
   add (argv, "/bin/sh", NULL);
   add (argv, "-c", script->str);
 }
 
-static gboolean
-add_command (GPtrArray *argv, const InfLaunchCommand *command, const char *const *env,
-             GError **error)
+/* Adds what is one program to mpiexec. */
+static void
+add_commands (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands,
+              const char *const *env)
 {
-  g_autofree char *n_ranks = g_strdup_printf ("%u", command->n_ranks);
+  guint n_ranks = 0;
 
-  if (!check_program (command->program, error))
-    return FALSE;
-  add (argv, "-np", n_ranks);
+  for (guint i = 0; i < n_commands; i++)
+    n_ranks += commands[i].n_ranks;
+  g_autofree char *number = g_strdup_printf ("%u", n_ranks);
+  add (argv, "-np", number);
   add (argv, "--wdir", INF_SANDBOX_JOB_DIR);
   for (; env && *env; env++)
     add (argv, "-x", *env);
-  if (command->args && g_strv_contains (command->args, ":"))
-    add_colon_restorer (argv, command->args);
-  add (argv, command->program, NULL);
-  for (const char *const *each = command->args; each && *each; each++)
-    if (!g_str_equal (*each, ":"))
-      add (argv, *each, NULL);
-  return TRUE;
+  if (n_commands > 1 || (commands[0].args && g_strv_contains (commands[0].args, ":")))
+    add_shell (argv, commands, n_commands);
+  for (guint i = 0; i < n_commands; i++)
+    {
+      add (argv, commands[i].program, NULL);
+      for (const char *const *word = commands[i].args; word && *word; word++)
+        if (!g_str_equal (*word, ":"))
+          add (argv, *word, NULL);
+    }
 }
 
 /* Ranks fill one host after the other, unless the last would get none: then they are dealt out. */
@@ -130,7 +144,7 @@ is_dealt (const InfLaunch *launch)
  * @launch: what to run where
  * @error: #INF_ERROR_INVALID
  *
- * The command line holds what makes the launch, the same for all series of Open MPI; what every
+ * The command line holds what makes the launch; what every
  * participant must agree about is in its sandbox, by inf_open_mpi_configure().
  *
  * Returns: (transfer full) (nullable): the mpiexec command to run in the launcher's sandbox
@@ -143,23 +157,30 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
 
   if (!check_hosts (launch, &n_slots, error))
     return NULL;
+  guint n_commands = 1 + launch->n_further;
+  g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, n_commands);
+  commands[0] = (InfLaunchCommand){ launch->n_ranks ? launch->n_ranks : n_slots, launch->program,
+                                    launch->args };
+  for (guint i = 1; i < n_commands; i++)
+    commands[i] = launch->further[i - 1];
+  for (guint i = 0; i < n_commands; i++)
+    if (!check_program (commands[i].program, error))
+      return NULL;
+
   argv = g_ptr_array_new_with_free_func (g_free);
   g_autofree char *hosts = host_list (launch);
-  const InfLaunchCommand first
-      = { launch->n_ranks ? launch->n_ranks : n_slots, launch->program, launch->args };
   add (argv, "mpiexec", "--leave-session-attached");
   /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
   add (argv, "--bind-to", "none");
   if (is_dealt (launch))
     add (argv, "--map-by", "node");
   add (argv, "--host", hosts);
-  if (!add_command (argv, &first, launch->env, error))
-    return NULL;
-  for (guint i = 0; i < launch->n_further; i++)
+  guint n_together = launch->mpi && launch->mpi->has_one_program ? n_commands : 1;
+  for (guint i = 0; i < n_commands; i += n_together)
     {
-      add (argv, ":", NULL);
-      if (!add_command (argv, &launch->further[i], launch->env, error))
-        return NULL;
+      if (i > 0)
+        add (argv, ":", NULL);
+      add_commands (argv, commands + i, n_together, launch->env);
     }
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "grid/mpi/inf-open-mpi.h"
+
 #include <glib.h>
 
 G_BEGIN_DECLS
@@ -37,6 +39,7 @@ typedef struct
  * @env: (nullable) (array zero-terminated=1): NAME=VALUE, set for every rank
  * @further: (array length=n_further): programs whose ranks follow
  * @n_further: their number
+ * @mpi: (nullable): whose mpiexec it is; needed with @further
  */
 typedef struct
 {
@@ -48,6 +51,7 @@ typedef struct
   const char *const *env;
   const InfLaunchCommand *further;
   guint n_further;
+  const InfOpenMpi *mpi;
 } InfLaunch;
 
 char **inf_launch_argv (const InfLaunch *launch, GError **error);

@@ -68,5 +68,7 @@ const InfOpenMpi inf_open_mpi_5 = {
   .option = "--prtemca",
   .fields = fields,
   .warning = INF_SETPGID_WARNING ("plm:ssh"),
+  /* Debian's and Ubuntu's crash over "a : b" (github.com/open-mpi/ompi/issues/13303). */
+  .has_one_program = TRUE,
   .configure = configure,
 };

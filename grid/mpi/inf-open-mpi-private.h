@@ -33,6 +33,7 @@ gboolean inf_daemon_field_is_uri (const char *value);
  * @fields: (array zero-terminated=1): all of them are needed
  * @warning: a regular expression for a line, with its end, that mpiexec may print and that means
  *   nothing; see inf-mpiexec-output.c
+ * @has_one_program: whether its mpiexec can be given one program only
  * @configure: tells it about the job network and the sandbox, which has a log or not
  *
  * A file of its own has one of these: inf-open-mpi-MAJOR.c. Another is a file and a line in
@@ -45,6 +46,7 @@ struct _InfOpenMpi
   const char *option;
   const InfDaemonField *fields;
   const char *warning;
+  gboolean has_one_program;
   void (*configure) (InfSandboxConfig *config, gboolean has_log);
 };
 

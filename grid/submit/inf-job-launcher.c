@@ -239,6 +239,7 @@ launch_argv (InfJobLauncher *self, GError **error)
     .env = (const char *const *)env,
     .further = further,
     .n_further = spec->commands->len,
+    .mpi = self->mpi,
   };
   return inf_launch_argv (&launch, error);
 }

@@ -385,11 +385,14 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   if (self->launcher == INF_JOB_LAUNCHER (source))
     {
       self->program_is_running = FALSE;
+      if (self->log)
+        {
+          inf_job_log_end_output (self->log);
+          self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
+        }
       /* That is what mpiexec 5.0 says when it has lost a host. */
       if (ran && wait_status == 0 && self->has_lost_daemon)
         wait_status = 1 << 8;
-      if (self->log)
-        inf_job_log_end_output (self->log);
       if (self->stop)
         {
           self->stop->wait_status = wait_status;

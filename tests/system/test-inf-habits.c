@@ -60,7 +60,7 @@ test_several_programs (void)
 static void
 test_free_slots_are_for_spawning (void)
 {
-  assert_prints ("infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 3", "3 answered\n");
+  assert_prints ("infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 3 2>errors", "3 answered\n");
 }
 
 static void
@@ -91,6 +91,7 @@ test_failures_are_explained (void)
 {
   assert_prints ("infinity run -q --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
                  "132\n*rank 1 on ash met an illegal instruction*newer processor*");
+  assert_prints ("infinity run /bin/sh -c 'kill -9 $PPID' 2>errors || echo failed", "failed\n");
   assert_prints ("infinity run --host elm,fir $mpi abort 0",
                  "*is done*But rank 1 on fir called MPI_Abort*");
 }
