@@ -29,6 +29,7 @@ check_rows (InfLogLines *lines, InfLogSearch *search)
       g_assert (g_utf8_validate (text, (gssize)size_bytes, NULL));
       g_assert (size_bytes <= INF_LOG_ROW_MAX_BYTES && !memchr (text, '\n', size_bytes));
       inf_log_search_each_in_row (search, row, check_match, lines);
+      pango_attr_list_unref (inf_log_lines_dup_attributes (lines, row));
       n_bytes += size_bytes;
     }
   return n_bytes;

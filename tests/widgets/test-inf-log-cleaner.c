@@ -11,9 +11,9 @@ assert_cleaned (const char *bytes, gsize size_bytes, const char *expected)
   g_autoptr (GString) out = g_string_new (NULL);
   g_autoptr (GString) slowly = g_string_new (NULL);
 
-  inf_log_cleaner_feed (&whole, (const guint8 *)bytes, size_bytes, out);
+  inf_log_cleaner_feed (&whole, (const guint8 *)bytes, size_bytes, out, NULL);
   for (gsize i = 0; i < size_bytes; i++)
-    inf_log_cleaner_feed (&pieces, (const guint8 *)bytes + i, 1, slowly);
+    inf_log_cleaner_feed (&pieces, (const guint8 *)bytes + i, 1, slowly, NULL);
   g_assert_cmpstr (out->str, ==, expected);
   g_assert_cmpstr (slowly->str, ==, expected);
   g_assert_true (g_utf8_validate (out->str, (gssize)out->len, NULL));
@@ -56,7 +56,7 @@ test_a_sequence_without_end_is_given_up (void)
     InfLogCleaner cleaner = { 0 };
     g_autoptr (GString) out = g_string_new (NULL);
 
-    inf_log_cleaner_feed (&cleaner, (const guint8 *)text->str, text->len, out);
+    inf_log_cleaner_feed (&cleaner, (const guint8 *)text->str, text->len, out, NULL);
     g_assert_true (g_str_has_suffix (out->str, "seen"));
   }
 }

@@ -236,6 +236,84 @@ test_another_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_colours_are_kept (Fixture *fixture, gconstpointer data)
+{
+  append (fixture, "\033[32mgone\r\033[mok \033[1;38;2;25");
+  append (fixture, "5;0;0mred\nstill\033[0m plain\n");
+  INF_GUI_WAIT (sees (fixture, "still plain"));
+  const char *const rows[][2]
+      = { { "ok red", "3 6 foreground #ffff00000000" }, { "still plain", "0 5 weight bold" } };
+  for (guint i = 0; i < G_N_ELEMENTS (rows); i++)
+    {
+      GtkWidget *row = inf_gui_test_find (fixture->window, GTK_TYPE_INSCRIPTION, rows[i][0]);
+      g_autofree char *text
+          = pango_attr_list_to_string (gtk_inscription_get_attributes (GTK_INSCRIPTION (row)));
+
+      g_assert_nonnull (strstr (text, rows[i][1]));
+      g_assert_null (strstr (text, "0 3 foreground"));
+    }
+}
+
+static GObject *
+find_gesture (GtkWidget *rows, GType type)
+{
+  g_autoptr (GListModel) controllers = gtk_widget_observe_controllers (rows);
+
+  for (guint i = 0; i < g_list_model_get_n_items (controllers); i++)
+    {
+      g_autoptr (GObject) each = g_list_model_get_item (controllers, i);
+      if (G_OBJECT_TYPE (each) == type
+          && gtk_gesture_single_get_button (GTK_GESTURE_SINGLE (each)) == GDK_BUTTON_PRIMARY)
+        return each;
+    }
+  g_assert_not_reached ();
+}
+
+static void
+test_words_are_selected (Fixture *fixture, gconstpointer data)
+{
+  int width, height;
+
+  append (fixture, "größe=-1.5e-3, done\nnext line\n");
+  INF_GUI_WAIT (sees (fixture, "next line"));
+  GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
+  g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (rows, "größe=-1");
+  pango_layout_get_pixel_size (layout, &width, &height);
+  double x = 12 + width, y = 12 + height / 2.0;
+  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_DRAG), "drag-begin", x, y);
+  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_DRAG), "drag-update", -width / 2.0,
+                         (double)height);
+  assert_copied (fixture, rows, ".5e-3, done\nnext");
+  g_signal_emit_by_name (find_gesture (rows, GTK_TYPE_GESTURE_CLICK), "released", 2, x, y);
+  assert_copied (fixture, rows, "-1.5e-3");
+}
+
+static void
+test_long_lines_wrap (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *filler = g_strnfill (300, 'x');
+
+  for (guint i = 0; i < 100; i++)
+    {
+      g_autofree char *line = g_strdup_printf ("\033[3%umline %u:\033[m %s.\n", i % 8, i, filler);
+      append (fixture, line);
+    }
+  INF_GUI_WAIT (sees (fixture, "line 88:"));
+  GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
+  gtk_widget_activate_action (rows, "log.wrap", NULL);
+  INF_GUI_WAIT (!sees (fixture, "line 88:"));
+  g_assert_true (sees (fixture, "line 99:"));
+  g_assert_cmpfloat (
+      gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (rows))), ==,
+      gtk_widget_get_width (rows));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-wrapped-light");
+  search (fixture, "line 7:");
+  INF_GUI_WAIT (sees (fixture, "line 7:"));
+  search (fixture, "line 50:");
+  INF_GUI_WAIT (sees (fixture, "line 50:"));
+}
+
+static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
   g_test_add (path, Fixture, NULL, set_up, test, tear_down);
@@ -254,5 +332,8 @@ main (int argc, char **argv)
   add ("/log-view/an-endless-line-and-rubbish-are-shown",
        test_an_endless_line_and_rubbish_are_shown);
   add ("/log-view/another-log", test_another_log);
+  add ("/log-view/colours-are-kept", test_colours_are_kept);
+  add ("/log-view/words-are-selected", test_words_are_selected);
+  add ("/log-view/long-lines-wrap", test_long_lines_wrap);
   return g_test_run ();
 }

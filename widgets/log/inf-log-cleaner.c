@@ -19,7 +19,6 @@ enum
   STRING_ESCAPE
 };
 
-#define MAX_SEQUENCE_BYTES 64
 #define MAX_STRING_BYTES 4096
 #define REPLACEMENT 0xFFFD
 #define CONTROL_PICTURES 0x2400
@@ -101,9 +100,9 @@ take_text (InfLogCleaner *self, guint8 byte, GString *out)
 
 /* Of an escape sequence. */
 static void
-take_escape (InfLogCleaner *self, guint8 byte, GString *out)
+take_escape (InfLogCleaner *self, guint8 byte, GString *out, GArray *runs)
 {
-  guint max_bytes = self->state == STRING ? MAX_STRING_BYTES : MAX_SEQUENCE_BYTES;
+  guint max_bytes = self->state == STRING ? MAX_STRING_BYTES : INF_LOG_MAX_SEQUENCE_BYTES;
 
   if (byte == '\n' || byte == '\r' || ++self->n_escape > max_bytes)
     {
@@ -115,13 +114,22 @@ take_escape (InfLogCleaner *self, guint8 byte, GString *out)
     {
     case ESCAPE:
       if (byte == '[')
-        self->state = SEQUENCE;
+        {
+          self->state = SEQUENCE;
+          self->n_escape = 0;
+        }
       else if (byte == ']' || byte == 'P' || byte == 'X' || byte == '^' || byte == '_')
         self->state = STRING;
       else if (byte < 0x20 || byte > 0x2F)
         self->state = TEXT;
       break;
     case SEQUENCE:
+      self->parameters[self->n_escape - 1] = byte == 'm' ? '\0' : (char)byte;
+      if (byte == 'm' && runs)
+        {
+          inf_log_style_change (&self->style, self->parameters);
+          g_array_append_vals (runs, &(InfLogRun){ (guint32)out->len, self->style }, 1);
+        }
       if (byte >= 0x40 && byte <= 0x7E)
         self->state = TEXT;
       break;
@@ -153,9 +161,11 @@ count_plain (const guint8 *data, gsize size_bytes)
  * @size_bytes: its length
  * @out: what to append its text to: lines that end with `\n`; a `\r` says that what follows stands
  *   in the place of the line so far
+ * @runs: (nullable) (element-type InfLogRun): gets the places in @out where the style changes
  */
 void
-inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes, GString *out)
+inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes, GString *out,
+                      GArray *runs)
 {
   gsize at = 0;
 
@@ -172,7 +182,7 @@ inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes,
       if (self->state == TEXT)
         take_text (self, data[at], out);
       else
-        take_escape (self, data[at], out);
+        take_escape (self, data[at], out, runs);
       at++;
     }
 }

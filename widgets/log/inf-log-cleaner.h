@@ -1,8 +1,10 @@
 #pragma once
 
-#include <glib.h>
+#include "widgets/log/inf-log-style.h"
 
 G_BEGIN_DECLS
+
+#define INF_LOG_MAX_SEQUENCE_BYTES 64
 
 /**
  * InfLogCleaner:
@@ -17,8 +19,11 @@ typedef struct
   guint8 n_character;
   gboolean has_return; /* a carriage return waits for what comes after it */
   guint n_escape;      /* bytes of the escape sequence so far */
+  char parameters[INF_LOG_MAX_SEQUENCE_BYTES];
+  InfLogStyle style;
 } InfLogCleaner;
 
-void inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes, GString *out);
+void inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes, GString *out,
+                           GArray *runs);
 
 G_END_DECLS

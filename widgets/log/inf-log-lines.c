@@ -12,6 +12,7 @@ typedef struct
 {
   GString *text;
   GArray *starts; /* guint32: where each row begins */
+  GArray *runs;   /* InfLogRun; the text before the first is plain */
   guint64 first_row;
   guint serial;
 } Block;
@@ -27,6 +28,7 @@ struct _InfLogLines
 {
   InfLogCleaner cleaner;
   GString *scratch;
+  InfLogStyle style; /* of the text that is added next */
   GPtrArray *blocks;
   guint64 first_block; /* the number of the first that is kept */
   guint64 n_dropped_bytes;
@@ -44,6 +46,7 @@ block_free (gpointer data)
 
   g_string_free (block->text, TRUE);
   g_array_unref (block->starts);
+  g_array_unref (block->runs);
   g_free (block);
 }
 
@@ -147,7 +150,7 @@ drop_first_block (InfLogLines *self)
 {
   Block *first = self->blocks->pdata[0];
 
-  self->n_bytes -= first->text->len;
+  self->n_bytes -= first->text->len + first->runs->len * sizeof (InfLogRun);
   self->n_dropped_bytes += first->text->len;
   self->first_block++;
   g_ptr_array_remove_index (self->blocks, 0);
@@ -161,6 +164,7 @@ add_block (InfLogLines *self)
   block->first_row = inf_log_lines_get_end_row (self);
   block->text = g_string_new (NULL);
   block->starts = g_array_new (FALSE, FALSE, sizeof (guint32));
+  block->runs = g_array_new (FALSE, FALSE, sizeof (InfLogRun));
   g_ptr_array_add (self->blocks, block);
   while (self->blocks->len > 1
          && (self->n_bytes > self->max_bytes
@@ -197,6 +201,38 @@ fit (const char *text, gsize size_bytes, gsize room)
   return room;
 }
 
+static void
+note_style (InfLogLines *self, Block *block)
+{
+  InfLogRun run = { (guint32)block->text->len, self->style }, last = { 0 };
+
+  if (block->runs->len > 0)
+    last = g_array_index (block->runs, InfLogRun, block->runs->len - 1);
+  if (memcmp (&last.style, &run.style, sizeof run.style) == 0)
+    return;
+  g_array_append_val (block->runs, run);
+  self->n_bytes += sizeof run;
+}
+
+/* Returns: how many runs begin before @offset */
+static guint
+count_runs_before (const Block *block, gsize offset)
+{
+  guint low = 0;
+  guint high = block->runs->len;
+
+  while (low < high)
+    {
+      guint middle = low + (high - low) / 2;
+
+      if (g_array_index (block->runs, InfLogRun, middle).start < offset)
+        low = middle + 1;
+      else
+        high = middle;
+    }
+  return low;
+}
+
 /* @text: of one line, without its end */
 static void
 add_text (InfLogLines *self, const char *text, gsize size_bytes)
@@ -217,6 +253,7 @@ add_text (InfLogLines *self, const char *text, gsize size_bytes)
           block = begin_row (self, FALSE);
           continue;
         }
+      note_style (self, block);
       g_string_append_len (block->text, text, (gssize)n_fit);
       block->serial++;
       self->n_bytes += n_fit;
@@ -247,9 +284,33 @@ begin_row_anew (InfLogLines *self)
   if (!self->is_inside)
     return;
   start = g_array_index (block->starts, guint32, block->starts->len - 1);
-  self->n_bytes -= block->text->len - start;
+  guint n_runs = count_runs_before (block, start);
+  self->n_bytes -= block->text->len - start + (block->runs->len - n_runs) * sizeof (InfLogRun);
+  g_array_set_size (block->runs, n_runs);
   g_string_truncate (block->text, start);
   block->serial++;
+}
+
+/* Adds a part of what the cleaner made, all of one style. */
+static void
+add_cleaned (InfLogLines *self, gsize start, gsize end)
+{
+  char *text = self->scratch->str;
+  char behind = text[end];
+
+  text[end] = '\0';
+  for (const char *at = text + start; *at; at += *at != '\0')
+    {
+      gsize n_text = strcspn (at, "\r\n");
+
+      add_text (self, at, n_text);
+      at += n_text;
+      if (*at == '\n')
+        end_line (self);
+      else if (*at == '\r')
+        begin_row_anew (self);
+    }
+  text[end] = behind;
 }
 
 /**
@@ -263,23 +324,20 @@ begin_row_anew (InfLogLines *self)
 void
 inf_log_lines_append (InfLogLines *self, const guint8 *data, gsize size_bytes)
 {
-  const char *at;
+  g_autoptr (GArray) runs = g_array_new (FALSE, FALSE, sizeof (InfLogRun));
+  gsize start = 0;
 
   g_string_truncate (self->scratch, 0);
-  inf_log_cleaner_feed (&self->cleaner, data, size_bytes, self->scratch);
-  at = self->scratch->str;
-  while (*at)
+  inf_log_cleaner_feed (&self->cleaner, data, size_bytes, self->scratch, runs);
+  for (guint i = 0; i < runs->len; i++)
     {
-      gsize n_text = strcspn (at, "\r\n");
+      const InfLogRun *run = &g_array_index (runs, InfLogRun, i);
 
-      add_text (self, at, n_text);
-      at += n_text;
-      if (*at == '\n')
-        end_line (self);
-      else if (*at == '\r')
-        begin_row_anew (self);
-      at += *at != '\0';
+      add_cleaned (self, start, run->start);
+      start = run->start;
+      self->style = run->style;
     }
+  add_cleaned (self, start, self->scratch->len);
 }
 
 /* Forgets everything; the next row is number 0. */
@@ -287,6 +345,7 @@ void
 inf_log_lines_clear (InfLogLines *self)
 {
   self->cleaner = (InfLogCleaner){ 0 };
+  self->style = (InfLogStyle){ 0 };
   /* what held one of the blocks must not take a new one for it */
   self->first_block += self->blocks->len;
   g_ptr_array_set_size (self->blocks, 0);
@@ -409,6 +468,33 @@ inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
   if (*ret_size_bytes && text[*ret_size_bytes - 1] == '\n')
     (*ret_size_bytes)--;
   return text;
+}
+
+/**
+ * inf_log_lines_dup_attributes:
+ * @self: a log
+ * @row: the number of a row that is kept
+ *
+ * Returns: (transfer full): the colours and effects that the program gave its text
+ */
+PangoAttrList *
+inf_log_lines_dup_attributes (InfLogLines *self, guint64 row)
+{
+  PangoAttrList *attributes = pango_attr_list_new ();
+  Block *block = get_block (self, inf_log_lines_find_block (self, row));
+  gsize size_bytes;
+  guint start = (guint)(inf_log_lines_peek_row (self, row, &size_bytes) - block->text->str);
+  guint end = start + (guint)size_bytes;
+
+  for (guint i = count_runs_before (block, end); i > 0 && end > start; i--)
+    {
+      const InfLogRun *run = &g_array_index (block->runs, InfLogRun, i - 1);
+
+      inf_log_style_add_attributes (&run->style, MAX (run->start, start) - start, end - start,
+                                    attributes);
+      end = run->start;
+    }
+  return attributes;
 }
 
 /**

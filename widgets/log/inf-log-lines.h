@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include <pango/pango.h>
 
 G_BEGIN_DECLS
 
@@ -40,6 +40,7 @@ guint64 inf_log_lines_get_end_row (InfLogLines *self);
 guint64 inf_log_lines_get_dropped_bytes (InfLogLines *self);
 guint inf_log_lines_get_max_columns (InfLogLines *self);
 const char *inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes);
+PangoAttrList *inf_log_lines_dup_attributes (InfLogLines *self, guint64 row);
 char *inf_log_lines_dup_rows (InfLogLines *self, guint64 first, guint64 end);
 
 guint64 inf_log_lines_get_first_block (InfLogLines *self);

@@ -18,8 +18,9 @@ typedef struct
  * InfLogRows:
  *
  * The rows of a log, to be put into a #GtkScrolledWindow. There are as many children as can be
- * seen, whatever the number of rows, and all rows are of one height, so that any place is reached
- * at once. While it is scrolled to the end it is "following": it stays there.
+ * seen, whatever the number of rows, and all rows take the same part of the scroll bar, wrapped or
+ * not, so that any place is reached at once. While it is scrolled to the end it is "following": it
+ * stays there.
  */
 struct _InfLogRows
 {
@@ -38,15 +39,23 @@ struct _InfLogRows
   gboolean is_configuring;
   gboolean is_following;
 
+  gboolean wraps;
   gboolean has_selection;
   guint64 anchor;
-  guint64 cursor; /* the other end of what is selected */
+  guint64 cursor;      /* the other end of what is selected */
+  gboolean is_partial; /* not whole rows are selected, but from and to these bytes of the two */
+  gsize anchor_byte;
+  gsize cursor_byte;
+  double drag_x; /* where the pointer was pressed */
+  double drag_y;
   GtkWidget *menu;
 };
 
 void inf_log_rows_install_selection (GtkWidgetClass *widget_class);
 void inf_log_rows_init_selection (InfLogRows *self);
 guint64 inf_log_rows_pick_row (InfLogRows *self, double y);
+gsize inf_log_rows_pick_byte (InfLogRows *self, double x, double y);
+void inf_log_rows_mark_selection (InfLogRows *self, guint64 row, PangoAttrList *attributes);
 void inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context);
 
 G_END_DECLS

@@ -2,7 +2,8 @@
 
 #include <glib/gi18n.h>
 
-/* Selecting rows of a log and copying them, with mouse and keyboard. */
+/* Selecting in a log and copying: rows by a click and by keys, a word by a double click, any text
+ * by dragging. */
 
 static void
 redraw (InfLogRows *self)
@@ -10,6 +11,8 @@ redraw (InfLogRows *self)
   gboolean has_selection = self->has_selection;
 
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "log.copy", has_selection);
+  for (guint i = 0; i < self->rows->len; i++)
+    g_array_index (self->rows, InfLogRow, i).is_stale = TRUE;
   gtk_widget_queue_allocate (GTK_WIDGET (self));
 }
 
@@ -20,6 +23,7 @@ move_cursor (InfLogRows *self, guint64 row, gboolean is_extending)
   if (!is_extending || !self->has_selection)
     self->anchor = row;
   self->has_selection = TRUE;
+  self->is_partial = FALSE;
   inf_log_rows_scroll_to (self, row, 0);
   redraw (self);
 }
@@ -42,6 +46,56 @@ inf_log_rows_get_selection (InfLogRows *self, guint64 *ret_first, guint64 *ret_e
   return TRUE;
 }
 
+/* A row may have been dropped since, or drawn over: what was selected of it is made to fit. */
+static gsize
+fit_byte (InfLogRows *self, guint64 row, gsize byte)
+{
+  gsize size_bytes;
+
+  if (row < inf_log_lines_get_first_row (self->lines)
+      || row >= inf_log_lines_get_end_row (self->lines))
+    return 0;
+  const char *text = inf_log_lines_peek_row (self->lines, row, &size_bytes);
+  while (byte < size_bytes && ((guchar)text[byte] & 0xC0) == 0x80)
+    byte++;
+  return MIN (byte, size_bytes);
+}
+
+/* Where a partial selection begins in its first row, and ends in its last. */
+static void
+get_bytes (InfLogRows *self, gsize *ret_start, gsize *ret_end)
+{
+  gsize anchor = fit_byte (self, self->anchor, self->anchor_byte);
+  gsize cursor = fit_byte (self, self->cursor, self->cursor_byte);
+  gboolean is_forward
+      = self->anchor == self->cursor ? anchor <= cursor : self->anchor < self->cursor;
+
+  *ret_start = is_forward ? anchor : cursor;
+  *ret_end = is_forward ? cursor : anchor;
+}
+
+/* Adds what is selected of @row to its @attributes, unless whole rows are. */
+void
+inf_log_rows_mark_selection (InfLogRows *self, guint64 row, PangoAttrList *attributes)
+{
+  guint64 first, end;
+  gsize start_byte, end_byte;
+
+  if (!self->is_partial || !inf_log_rows_get_selection (self, &first, &end) || row < first
+      || row >= end)
+    return;
+  /* on any theme: white on blue */
+  PangoAttribute *marks[] = { pango_attr_foreground_new (0xFFFF, 0xFFFF, 0xFFFF),
+                              pango_attr_background_new (0x1C1C, 0x7171, 0xD8D8) };
+  get_bytes (self, &start_byte, &end_byte);
+  for (guint i = 0; i < G_N_ELEMENTS (marks); i++)
+    {
+      marks[i]->start_index = row == first ? (guint)start_byte : 0;
+      marks[i]->end_index = row + 1 == end ? (guint)end_byte : PANGO_ATTR_INDEX_TO_TEXT_END;
+      pango_attr_list_change (attributes, marks[i]);
+    }
+}
+
 static void
 copy (GtkWidget *widget, const char *action, GVariant *parameter)
 {
@@ -53,7 +107,15 @@ copy (GtkWidget *widget, const char *action, GVariant *parameter)
   if (!self->lines || !inf_log_rows_get_selection (self, &first, &end))
     return;
   text = inf_log_lines_dup_rows (self->lines, first, end);
-  gdk_clipboard_set_text (gtk_widget_get_clipboard (widget), text);
+  gsize start_byte = 0, end_byte;
+  if (self->is_partial)
+    {
+      g_autofree char *last = inf_log_lines_dup_rows (self->lines, end - 1, end);
+
+      get_bytes (self, &start_byte, &end_byte);
+      text[strlen (text) - strlen (last) + end_byte] = '\0';
+    }
+  gdk_clipboard_set_text (gtk_widget_get_clipboard (widget), text + start_byte);
 }
 
 static void
@@ -67,6 +129,7 @@ select_all (GtkWidget *widget, const char *action, GVariant *parameter)
   self->anchor = inf_log_lines_get_first_row (self->lines);
   self->cursor = inf_log_lines_get_end_row (self->lines) - 1;
   self->has_selection = TRUE;
+  self->is_partial = FALSE;
   redraw (self);
 }
 
@@ -130,17 +193,52 @@ press (InfLogRows *self, GtkGesture *gesture, double y)
 static void
 on_drag_begin (GtkGestureDrag *gesture, double x, double y, gpointer user_data)
 {
-  press (user_data, GTK_GESTURE (gesture), y);
+  InfLogRows *self = user_data;
+
+  self->drag_x = x;
+  self->drag_y = y;
+  self->anchor_byte = inf_log_rows_pick_byte (self, x, y);
+  press (self, GTK_GESTURE (gesture), y);
 }
 
 static void
 on_dragged (GtkGestureDrag *gesture, double offset_x, double offset_y, gpointer user_data)
 {
   InfLogRows *self = user_data;
-  double y;
+  double x = self->drag_x + offset_x, y = self->drag_y + offset_y;
 
-  if (self->has_selection && gtk_gesture_drag_get_start_point (gesture, NULL, &y))
-    move_cursor (self, inf_log_rows_pick_row (self, y + offset_y), TRUE);
+  /* a hand that clicks moves a little */
+  if (!self->has_selection
+      || (!self->is_partial && ABS (offset_x) + ABS (offset_y) < self->column_px / 2))
+    return;
+  self->cursor_byte = inf_log_rows_pick_byte (self, x, y);
+  move_cursor (self, inf_log_rows_pick_row (self, y), TRUE);
+  self->is_partial = TRUE;
+}
+
+/* A number with its sign and exponent is one word, and so is a path. */
+static gboolean
+is_in_word (char byte)
+{
+  return (guchar)byte >= 0x80 || g_ascii_isalnum (byte) || strchr ("+-._/", byte);
+}
+
+static void
+on_released (GtkGestureClick *gesture, int n_press, double x, double y, gpointer user_data)
+{
+  InfLogRows *self = user_data;
+
+  if (n_press != 2 || !self->has_selection)
+    return;
+  guint64 row = inf_log_rows_pick_row (self, y);
+  g_autofree char *text = inf_log_lines_dup_rows (self->lines, row, row + 1);
+  self->anchor_byte = self->cursor_byte = inf_log_rows_pick_byte (self, x, y);
+  while (self->anchor_byte > 0 && is_in_word (text[self->anchor_byte - 1]))
+    self->anchor_byte--;
+  while (text[self->cursor_byte] && is_in_word (text[self->cursor_byte]))
+    self->cursor_byte++;
+  move_cursor (self, row, FALSE);
+  self->is_partial = TRUE;
 }
 
 static void
@@ -154,6 +252,7 @@ pop_up (InfLogRows *self, double x, double y)
 
       g_menu_append (menu, _ ("_Copy"), "log.copy");
       g_menu_append (menu, _ ("Select _All"), "log.select-all");
+      g_menu_append (menu, _ ("_Wrap Long Lines"), "log.wrap");
       self->menu = gtk_popover_menu_new_from_model (G_MENU_MODEL (menu));
       gtk_popover_set_has_arrow (GTK_POPOVER (self->menu), FALSE);
       gtk_widget_set_halign (self->menu, GTK_ALIGN_START);
@@ -199,6 +298,7 @@ inf_log_rows_install_selection (GtkWidgetClass *widget_class)
 
   gtk_widget_class_install_action (widget_class, "log.copy", NULL, copy);
   gtk_widget_class_install_action (widget_class, "log.select-all", NULL, select_all);
+  gtk_widget_class_install_property_action (widget_class, "log.wrap", "wraps");
   gtk_widget_class_add_binding (widget_class, GDK_KEY_c, GDK_CONTROL_MASK, on_key_copy, NULL);
   gtk_widget_class_add_binding (widget_class, GDK_KEY_Insert, GDK_CONTROL_MASK, on_key_copy, NULL);
   gtk_widget_class_add_binding (widget_class, GDK_KEY_a, GDK_CONTROL_MASK, on_key_select_all, NULL);
@@ -217,10 +317,13 @@ inf_log_rows_init_selection (InfLogRows *self)
 {
   GtkGesture *drag = gtk_gesture_drag_new ();
   GtkGesture *click = gtk_gesture_click_new ();
+  GtkGesture *double_click = gtk_gesture_click_new ();
 
   g_signal_connect (drag, "drag-begin", G_CALLBACK (on_drag_begin), self);
   g_signal_connect (drag, "drag-update", G_CALLBACK (on_dragged), self);
   gtk_widget_add_controller (GTK_WIDGET (self), GTK_EVENT_CONTROLLER (drag));
+  g_signal_connect (double_click, "released", G_CALLBACK (on_released), self);
+  gtk_widget_add_controller (GTK_WIDGET (self), GTK_EVENT_CONTROLLER (double_click));
   gtk_gesture_single_set_button (GTK_GESTURE_SINGLE (click), GDK_BUTTON_SECONDARY);
   g_signal_connect (click, "pressed", G_CALLBACK (on_menu_click), self);
   gtk_widget_add_controller (GTK_WIDGET (self), GTK_EVENT_CONTROLLER (click));

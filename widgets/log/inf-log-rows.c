@@ -16,6 +16,7 @@ enum
 {
   PROP_0,
   PROP_FOLLOWING,
+  PROP_WRAPS,
   N_PROPS,
   PROP_HADJUSTMENT = N_PROPS,
   PROP_VADJUSTMENT,
@@ -45,9 +46,93 @@ get_value (GtkAdjustment *adjustment)
 static int
 get_content_width (InfLogRows *self)
 {
-  guint n_columns = self->lines ? inf_log_lines_get_max_columns (self->lines) : 0;
+  guint n_columns = self->lines && !self->wraps ? inf_log_lines_get_max_columns (self->lines) : 0;
 
   return (int)ceil (n_columns * self->column_px) + 2 * MARGIN_PX;
+}
+
+static int
+get_row_width (InfLogRows *self)
+{
+  int width = MAX (get_content_width (self), gtk_widget_get_width (GTK_WIDGET (self)));
+
+  return MAX (width - (self->wraps ? 2 : 1) * MARGIN_PX, 1);
+}
+
+static PangoAttrList *
+make_attributes (InfLogRows *self, guint64 row)
+{
+  PangoAttrList *attributes = inf_log_lines_dup_attributes (self->lines, row);
+
+  pango_attr_list_insert (attributes, pango_attr_insert_hyphens_new (FALSE));
+  return attributes;
+}
+
+/* Returns: (transfer full): @row as its child lays it out */
+static PangoLayout *
+lay_out (InfLogRows *self, guint64 row)
+{
+  PangoLayout *layout = gtk_widget_create_pango_layout (GTK_WIDGET (self), NULL);
+  g_autoptr (PangoAttrList) attributes = make_attributes (self, row);
+  gsize size_bytes;
+  const char *text = inf_log_lines_peek_row (self->lines, row, &size_bytes);
+
+  pango_layout_set_text (layout, text, (int)size_bytes);
+  pango_layout_set_attributes (layout, attributes);
+  pango_layout_set_wrap (layout, PANGO_WRAP_CHAR);
+  pango_layout_set_width (layout, get_row_width (self) * PANGO_SCALE);
+  return layout;
+}
+
+static gboolean
+is_kept (InfLogRows *self, guint64 row)
+{
+  return self->lines && row >= inf_log_lines_get_first_row (self->lines)
+         && row < inf_log_lines_get_end_row (self->lines);
+}
+
+static int
+get_row_height (InfLogRows *self, guint64 row)
+{
+  int height;
+
+  if (!self->wraps || !is_kept (self, row))
+    return self->line_px;
+  g_autoptr (PangoLayout) layout = lay_out (self, row);
+  pango_layout_get_pixel_size (layout, NULL, &height);
+  return MAX (height + LINE_SPACING_PX, self->line_px);
+}
+
+/* Returns: how far to scroll for @row to begin at @y of the widget */
+static double
+find_value (InfLogRows *self, guint64 row, double y)
+{
+  for (; self->wraps && row > self->first_row; row--)
+    {
+      int height = get_row_height (self, row - 1);
+
+      if (y <= height)
+        {
+          y = y * self->line_px / height;
+          break;
+        }
+      y -= height;
+    }
+  return (double)(row - self->first_row) * self->line_px + MARGIN_PX - y;
+}
+
+/* Returns: the first row that is seen, which begins at @ret_y of the widget */
+static guint64
+find_top_row (InfLogRows *self, int *ret_y)
+{
+  double value = get_value (self->adjustments[1]) - MARGIN_PX;
+  guint64 n_above = value > 0 ? (guint64)(value / self->line_px) : 0;
+  double hidden = value - (double)n_above * self->line_px;
+
+  if (hidden > 0)
+    hidden = hidden * get_row_height (self, self->first_row + n_above) / self->line_px;
+  *ret_y = (int)-hidden;
+  return self->first_row + n_above;
 }
 
 /* Returns: whether the last row can be seen when scrolled to @value */
@@ -67,7 +152,6 @@ configure (InfLogRows *self)
   GtkAdjustment *vertical = self->adjustments[1];
   int width = gtk_widget_get_width (GTK_WIDGET (self));
   int height = gtk_widget_get_height (GTK_WIDGET (self));
-  double upper = (double)get_n_rows (self) * self->line_px + 2 * MARGIN_PX;
   guint64 first_row = self->lines ? inf_log_lines_get_first_row (self->lines) : 0;
   double value = get_value (vertical);
 
@@ -76,6 +160,7 @@ configure (InfLogRows *self)
   if (first_row > self->first_row)
     value -= (double)(first_row - self->first_row) * self->line_px;
   self->first_row = first_row;
+  double upper = find_value (self, first_row + get_n_rows (self), height - MARGIN_PX) + height;
   if (self->is_following)
     value = upper;
   self->is_configuring = TRUE;
@@ -103,7 +188,7 @@ on_match (const InfLogMatch *match, gpointer user_data)
     {
       attributes[i]->start_index = (guint)match->start;
       attributes[i]->end_index = (guint)(match->start + match->size_bytes);
-      pango_attr_list_insert (self->attributes, attributes[i]);
+      pango_attr_list_change (self->attributes, attributes[i]);
     }
 }
 
@@ -114,16 +199,18 @@ bind (InfLogRows *self, InfLogRow *row, guint64 number)
   gsize size_bytes;
   const char *text = inf_log_lines_peek_row (self->lines, number, &size_bytes);
   gboolean is_selected = number >= MIN (self->anchor, self->cursor)
-                         && number <= MAX (self->anchor, self->cursor) && self->has_selection;
+                         && number <= MAX (self->anchor, self->cursor) && self->has_selection
+                         && !self->is_partial;
 
   if (row->number != number || row->size_bytes != size_bytes || row->is_stale)
     {
       g_autofree char *copy = g_strndup (text, size_bytes);
 
       gtk_inscription_set_text (row->child, copy);
-      self->attributes = pango_attr_list_new ();
+      self->attributes = make_attributes (self, number);
       if (self->search)
         inf_log_search_each_in_row (self->search, number, on_match, self);
+      inf_log_rows_mark_selection (self, number, self->attributes);
       gtk_inscription_set_attributes (row->child, self->attributes);
       g_clear_pointer (&self->attributes, pango_attr_list_unref);
     }
@@ -144,25 +231,24 @@ bind (InfLogRows *self, InfLogRow *row, guint64 number)
 static void
 place_rows (InfLogRows *self)
 {
-  double value = get_value (self->adjustments[1]) - MARGIN_PX;
-  guint64 n_rows = get_n_rows (self);
-  guint64 first = value > 0 ? (guint64)(value / self->line_px) : 0;
+  GtkAllocation place
+      = { .x = MARGIN_PX - (int)get_value (self->adjustments[0]), .width = get_row_width (self) };
+  guint64 first = find_top_row (self, &place.y);
   guint n_children = self->rows->len;
-  int x = MARGIN_PX - (int)get_value (self->adjustments[0]);
-  int width = MAX (get_content_width (self), gtk_widget_get_width (GTK_WIDGET (self))) - MARGIN_PX;
 
-  for (guint64 i = first; i < first + n_children; i++)
+  for (guint64 number = first; number < first + n_children; number++)
     {
-      InfLogRow *row = &g_array_index (self->rows, InfLogRow, i % n_children);
-      int y = (int)((double)i * self->line_px - value);
-      gboolean is_seen = i < n_rows && y < gtk_widget_get_height (GTK_WIDGET (self));
+      InfLogRow *row = &g_array_index (self->rows, InfLogRow, number % n_children);
+      gboolean is_seen
+          = is_kept (self, number) && place.y < gtk_widget_get_height (GTK_WIDGET (self));
 
       gtk_widget_set_child_visible (GTK_WIDGET (row->child), is_seen);
       if (!is_seen)
         continue;
-      bind (self, row, self->first_row + i);
-      gtk_widget_size_allocate (GTK_WIDGET (row->child),
-                                &(GtkAllocation){ x, y, width, self->line_px }, -1);
+      bind (self, row, number);
+      place.height = get_row_height (self, number);
+      gtk_widget_size_allocate (GTK_WIDGET (row->child), &place, -1);
+      place.y += place.height;
     }
 }
 
@@ -324,6 +410,9 @@ inf_log_rows_get_property (GObject *object, guint id, GValue *value, GParamSpec 
     case PROP_FOLLOWING:
       g_value_set_boolean (value, self->is_following);
       break;
+    case PROP_WRAPS:
+      g_value_set_boolean (value, self->wraps);
+      break;
     case PROP_HADJUSTMENT:
       g_value_set_object (value, self->adjustments[0]);
       break;
@@ -348,6 +437,10 @@ inf_log_rows_set_property (GObject *object, guint id, const GValue *value, GPara
     {
     case PROP_FOLLOWING:
       inf_log_rows_set_following (self, g_value_get_boolean (value));
+      break;
+    case PROP_WRAPS:
+      self->wraps = g_value_get_boolean (value);
+      inf_log_rows_update (self);
       break;
     case PROP_HADJUSTMENT:
       set_adjustment (self, 0, g_value_get_object (value));
@@ -406,6 +499,8 @@ inf_log_rows_class_init (InfLogRowsClass *klass)
   props[PROP_FOLLOWING]
       = g_param_spec_boolean ("following", NULL, NULL, TRUE,
                               G_PARAM_READWRITE | G_PARAM_EXPLICIT_NOTIFY | G_PARAM_STATIC_STRINGS);
+  props[PROP_WRAPS] = g_param_spec_boolean ("wraps", NULL, NULL, FALSE,
+                                            G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
   g_object_class_override_property (object_class, PROP_HADJUSTMENT, "hadjustment");
   g_object_class_override_property (object_class, PROP_VADJUSTMENT, "vadjustment");
@@ -470,7 +565,7 @@ inf_log_rows_set_following (InfLogRows *self, gboolean is_following)
 void
 inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context)
 {
-  double top = (double)(row - self->first_row) * self->line_px + MARGIN_PX;
+  double top = find_value (self, row, 0);
   double context = (double)n_context * self->line_px;
   gboolean is_first = row == self->first_row;
   gboolean is_last = row + 1 == self->first_row + get_n_rows (self);
@@ -479,21 +574,51 @@ inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context)
 
   if (!adjustment)
     return;
-  if (top >= value && top + self->line_px <= value + gtk_adjustment_get_page_size (adjustment))
+  double page = gtk_adjustment_get_page_size (adjustment);
+  if (top >= value && find_value (self, row + 1, page) <= value)
     context = 0;
-  gtk_adjustment_clamp_page (adjustment, is_first ? 0 : top - context,
+  gtk_adjustment_clamp_page (adjustment, is_first ? 0 : find_value (self, row, context),
                              is_last ? gtk_adjustment_get_upper (adjustment)
-                                     : top + self->line_px + context);
+                                     : find_value (self, row + 1, page - context) + page);
+}
+
+/* @y: (inout): of the widget, then of the row */
+static guint64
+find_row_at (InfLogRows *self, double *y)
+{
+  int top;
+  guint64 row = find_top_row (self, &top);
+
+  *y -= top;
+  while (*y < 0 && row > self->first_row)
+    *y += get_row_height (self, --row);
+  while (is_kept (self, row + 1) && *y >= get_row_height (self, row))
+    *y -= get_row_height (self, row++);
+  return row;
 }
 
 /* Returns: the row at @y of the widget, the nearest where there is none */
 guint64
 inf_log_rows_pick_row (InfLogRows *self, double y)
 {
-  double at = (y + get_value (self->adjustments[1]) - MARGIN_PX) / self->line_px;
-  guint64 n_rows = get_n_rows (self);
+  return find_row_at (self, &y);
+}
 
-  return self->first_row + (guint64)CLAMP (at, 0, n_rows ? (double)(n_rows - 1) : 0);
+/* Returns: the nearest place between two characters of that row, in bytes */
+gsize
+inf_log_rows_pick_byte (InfLogRows *self, double x, double y)
+{
+  guint64 row = find_row_at (self, &y);
+  int index, n_trailing;
+
+  if (!is_kept (self, row))
+    return 0;
+  g_autoptr (PangoLayout) layout = lay_out (self, row);
+  const char *text = pango_layout_get_text (layout);
+  x += get_value (self->adjustments[0]) - MARGIN_PX;
+  pango_layout_xy_to_index (layout, pango_units_from_double (x), pango_units_from_double (y),
+                            &index, &n_trailing);
+  return (gsize)(g_utf8_offset_to_pointer (text + index, n_trailing) - text);
 }
 
 /* Marks @match among the others, and scrolls to it. */
