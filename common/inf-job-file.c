@@ -10,8 +10,9 @@
 
 #define GROUP "Infinity Job"
 #define INPUT_GROUP "Input "
+#define PROGRAM_GROUP "Program "
 #define VERSION 1
-#define MAX_INPUTS 64
+#define MAX_INPUTS 1000
 #define MAX_WORDS 256
 #define MAX_TEXT_BYTES 4096
 
@@ -41,6 +42,10 @@ static const Entry entries[] = {
   { "Outputs", "outputs", WORDS, 0 },
   { "Name", "name", TEXT, 0 },
   { "SaveTo", "to", PATH, 0 },
+  { "RestartFiles", "restart-files", WORDS, 0 },
+  { "Hosts", "hosts", WORDS, 0 },
+  { "Exclude", "exclude", WORDS, 0 },
+  { "Ranks", "ranks", NUMBER, 250 * 1024 },
   { "Nodes", "nodes", NUMBER, 250 },
   { "Slots", "slots", NUMBER, 1024 },
   { "Retries", "retries", NUMBER, 10 },
@@ -196,9 +201,29 @@ read_input (GKeyFile *file, const char *group, const char *folder, GVariantBuild
 }
 
 static gboolean
+read_command (GKeyFile *file, const char *group, const char *folder, GVariantBuilder *commands,
+              GError **error)
+{
+  g_autofree char *program = g_key_file_get_string (file, group, "Program", NULL);
+  gsize n_args = 0;
+  g_auto (GStrv) args = g_key_file_get_string_list (file, group, "Arguments", &n_args, NULL);
+  int ranks = g_key_file_get_integer (file, group, "Ranks", NULL);
+
+  if (!is_clear (program) || ranks < 1 || n_args > MAX_WORDS
+      || (!args && g_key_file_has_key (file, group, "Arguments", NULL)))
+    return refuse (error, _ ("The value of “%s” is not one that a job can have."), group);
+  g_autofree char *resolved = resolve (find_entry ("Program"), program, folder);
+  g_variant_builder_add (commands, "(us@as)", ranks, resolved,
+                         g_variant_new_strv ((const char *const *)args, (gssize)n_args));
+  return TRUE;
+}
+
+static gboolean
 read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **error)
 {
   g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+  gboolean has_commands = FALSE;
   gsize n_groups = 0;
   g_auto (GStrv) groups = g_key_file_get_groups (file, &n_groups);
 
@@ -208,11 +233,20 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
     {
       if (g_str_equal (*group, GROUP))
         continue;
+      if (g_str_has_prefix (*group, PROGRAM_GROUP))
+        {
+          if (!read_command (file, *group, folder, &commands, error))
+            return FALSE;
+          has_commands = TRUE;
+          continue;
+        }
       if (!g_str_has_prefix (*group, INPUT_GROUP))
         return refuse (error, _ ("There is no “%s” in a job file of version %d."), *group, VERSION);
       if (!read_input (file, *group, folder, &inputs, error))
         return FALSE;
     }
+  if (has_commands)
+    g_variant_dict_insert_value (spec, "commands", g_variant_builder_end (&commands));
   g_variant_dict_insert_value (spec, "inputs", g_variant_builder_end (&inputs));
   return TRUE;
 }
@@ -340,6 +374,28 @@ write_inputs (GKeyFile *file, GVariant *spec, const char *folder)
     }
 }
 
+static void
+write_commands (GKeyFile *file, GVariant *spec, const char *folder)
+{
+  g_autoptr (GVariant) commands
+      = g_variant_lookup_value (spec, "commands", G_VARIANT_TYPE ("a(usas)"));
+
+  for (gsize i = 0; commands && i < g_variant_n_children (commands); i++)
+    {
+      g_autofree char *group = g_strdup_printf (PROGRAM_GROUP "%" G_GSIZE_FORMAT, i + 2);
+      g_auto (GStrv) args = NULL;
+      const char *program;
+      guint32 ranks;
+
+      g_variant_get_child (commands, i, "(u&s^as)", &ranks, &program, &args);
+      g_autofree char *related = relate (program, folder);
+      set_text (file, group, "Program", related);
+      g_key_file_set_uint64 (file, group, "Ranks", ranks);
+      g_key_file_set_string_list (file, group, "Arguments", (const char *const *)args,
+                                  g_strv_length (args));
+    }
+}
+
 /**
  * inf_job_file_format:
  * @spec: a job's specification, `a{sv}`
@@ -360,6 +416,7 @@ inf_job_file_format (GVariant *spec, const char *folder)
       if (value)
         write_value (file, &entries[i], value, folder);
     }
+  write_commands (file, spec, folder);
   write_inputs (file, spec, folder);
   return g_key_file_to_data (file, NULL, NULL);
 }

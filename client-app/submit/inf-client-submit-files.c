@@ -54,6 +54,14 @@ inf_client_submit_choose_inputs (InfClientSubmit *self)
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (self->chooser));
 }
 
+void
+inf_client_submit_choose_folder (InfClientSubmit *self)
+{
+  choose (self, _ ("Add a Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Add"),
+          G_CALLBACK (on_inputs_chosen));
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (self->chooser));
+}
+
 /**
  * inf_client_submit_take_file:
  * @self: the page
@@ -68,10 +76,9 @@ inf_client_submit_take_file (InfClientSubmit *self, GFile *file)
   g_autofree char *path = g_file_get_path (file);
   g_autofree char *field = NULL;
 
-  if (!path || !self->form || g_file_test (path, G_FILE_TEST_IS_DIR))
+  if (!path || !self->form)
     {
-      inf_client_model_say (self->model, _ ("Only files on this computer can be sent. Pack a"
-                                            " folder into one file."));
+      inf_client_model_say (self->model, _ ("Only files on this computer can be sent."));
       return;
     }
   if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX))
@@ -79,8 +86,9 @@ inf_client_submit_take_file (InfClientSubmit *self, GFile *file)
       inf_client_submit_open_job_file (self, file);
       return;
     }
-  field = inf_submission_place_file (self->form, inf_client_submit_get_task (self),
-                                     g_file_test (path, G_FILE_TEST_IS_EXECUTABLE));
+  if (!g_file_test (path, G_FILE_TEST_IS_DIR))
+    field = inf_submission_place_file (self->form, inf_client_submit_get_task (self),
+                                       g_file_test (path, G_FILE_TEST_IS_EXECUTABLE));
   if (field)
     inf_submission_set_field (self->form, field, path);
   else

@@ -169,6 +169,8 @@ inf_client_submit_build (InfClientSubmit *self)
 
   show_row (self, "program", self->form->kind == INF_SUBMISSION_OWN);
   show_row (self, "arguments", !task || *self->form->arguments);
+  /* a job file may name some, and nothing is sent unseen */
+  show_row (self, "commands", self->form->kind == INF_SUBMISSION_OWN || *self->form->commands);
   gtk_widget_set_visible (GTK_WIDGET (self->parameters_group), task != NULL);
   /* rows that stay keep the cursor */
   if (has_rows_of (self, task))
@@ -277,7 +279,7 @@ describe_input (const InfSubmissionInput *input)
   g_autofree char *size = NULL;
   GStatBuf info;
 
-  if (g_stat (input->path, &info) != 0)
+  if (g_stat (input->path, &info) != 0 || S_ISDIR (info.st_mode))
     return g_steal_pointer (&shown);
   size = inf_phrase_size ((guint64)info.st_size);
   return g_strdup_printf ("%s · %s", size, shown);

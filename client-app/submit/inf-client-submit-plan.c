@@ -137,6 +137,17 @@ find_field_of (InfClientSubmit *self, const char *path)
   return g_strdup ("inputs");
 }
 
+/* A home has keys and passwords, which are not for strangers. */
+static gboolean
+holds_home (const char *path)
+{
+  g_autofree char *real = realpath (path, NULL), *real_home = realpath (g_get_home_dir (), NULL);
+  g_autoptr (GFile) folder = g_file_new_for_path (real ? real : path);
+  g_autoptr (GFile) home = g_file_new_for_path (real_home ? real_home : g_get_home_dir ());
+
+  return g_file_equal (home, folder) || g_file_has_prefix (home, folder);
+}
+
 /* A file may have gone since it was chosen. */
 static void
 check_files (InfClientSubmit *self, GVariant *spec, GPtrArray *problems)
@@ -156,10 +167,12 @@ check_files (InfClientSubmit *self, GVariant *spec, GPtrArray *problems)
       g_autofree char *reason = NULL;
 
       g_variant_get_child (inputs, i, "(&s&s)", NULL, &path);
-      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
+      gboolean is_folder = g_file_test (path, G_FILE_TEST_IS_DIR);
+      if (is_folder ? !holds_home (path) : g_file_test (path, G_FILE_TEST_IS_REGULAR))
         continue;
       field = find_field_of (self, path);
-      reason = g_strdup_printf (_ ("There is no file %s."), path);
+      reason = is_folder ? g_strdup_printf (_ ("%s has all of your home folder in it."), path)
+                         : g_strdup_printf (_ ("There is no file %s."), path);
       inf_submission_problems_add (problems, field, FALSE, reason);
     }
 }

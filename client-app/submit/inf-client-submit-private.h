@@ -51,6 +51,7 @@ void inf_client_submit_fill (InfClientSubmit *self);
 void inf_client_submit_mark (InfClientSubmit *self, GPtrArray *problems);
 void inf_client_submit_list_inputs (InfClientSubmit *self);
 void inf_client_submit_choose_inputs (InfClientSubmit *self);
+void inf_client_submit_choose_folder (InfClientSubmit *self);
 
 void inf_client_submit_edited (InfClientSubmit *self);
 void inf_client_submit_replan (InfClientSubmit *self);

@@ -288,6 +288,8 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_row_changed);
   gtk_widget_class_bind_template_callback_full (widget_class, "on_add_clicked",
                                                 G_CALLBACK (inf_client_submit_choose_inputs));
+  gtk_widget_class_bind_template_callback_full (widget_class, "on_add_folder_clicked",
+                                                G_CALLBACK (inf_client_submit_choose_folder));
   gtk_widget_class_bind_template_callback_full (widget_class, "on_remedy",
                                                 G_CALLBACK (inf_client_submit_use_remedy));
 }

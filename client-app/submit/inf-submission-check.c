@@ -25,6 +25,18 @@ inf_submission_is_safe_name (const char *name)
   return TRUE;
 }
 
+/* Returns: whether an input can lie there in the job's folder, "." being that itself */
+gboolean
+inf_submission_is_safe_place (const char *place)
+{
+  g_auto (GStrv) names = g_strsplit (place, "/", -1);
+
+  for (char **name = names; *name; name++)
+    if (!inf_submission_is_safe_name (*name + (**name == '.')))
+      return g_str_equal (place, ".");
+  return names[0] != NULL;
+}
+
 /**
  * inf_submission_split:
  * @text: words between spaces; quotes keep them together
@@ -43,6 +55,38 @@ inf_submission_split (const char *text, char ***ret_words)
     return FALSE;
   *ret_words = g_new0 (char *, 1);
   return TRUE;
+}
+
+/**
+ * inf_submission_parse_commands:
+ * @text: "-n N PROGRAM ARGUMENT…", several with ":" between them; a ":" that no "-n" follows is an
+ *   argument
+ *
+ * Returns: (transfer full) (nullable): them as `a(usas)`; %NULL when it is something else
+ */
+GVariant *
+inf_submission_parse_commands (const char *text)
+{
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+  g_auto (GStrv) words = NULL;
+
+  if (!inf_submission_split (text, &words))
+    return NULL;
+  for (char **word = words; *word; word += *word != NULL)
+    {
+      guint64 ranks;
+      guint n = 3;
+
+      if (g_strv_length (word) < n || !g_str_equal (word[0], "-n")
+          || !g_ascii_string_to_unsigned (word[1], 10, 1, G_MAXINT32, &ranks, NULL))
+        return NULL;
+      while (word[n] && !(g_str_equal (word[n], ":") && g_strcmp0 (word[n + 1], "-n") == 0))
+        n++;
+      g_variant_builder_add (&commands, "(us@as)", (guint32)ranks, word[2],
+                             g_variant_new_strv ((const char *const *)word + 3, n - 3));
+      word += n;
+    }
+  return g_variant_ref_sink (g_variant_builder_end (&commands));
 }
 
 static gboolean
@@ -225,6 +269,18 @@ inf_submission_check (const InfSubmission *self, GPtrArray *problems)
   check_words (self->arguments, "arguments", INF_SUBMISSION_MAX_ARGS, 65536, problems);
   check_environment (self->environment, problems);
   check_words (self->outputs, "outputs", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES, problems);
+  check_words (self->restart_files, "restart-files", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES,
+               problems);
+  check_words (self->hosts, "hosts", INF_SUBMISSION_MAX_NODES, 65536, problems);
+  check_words (self->exclude, "exclude", INF_SUBMISSION_MAX_NODES, 65536, problems);
+  g_autoptr (GVariant) commands = inf_submission_parse_commands (self->commands);
+  if (!commands)
+    inf_submission_problems_add (problems, "commands", FALSE,
+                                 _ ("Begin each with -n, a number and a program."));
+  else if (self->ranks == 0
+           && (g_variant_n_children (commands) > 0 || self->nodes == 0 || self->slots == 0))
+    inf_submission_problems_add (problems, "ranks", FALSE,
+                                 _ ("Enter how many processes there are."));
   if (*self->memory && !inf_size_text_parse (self->memory, &memory_bytes))
     inf_submission_problems_add (problems, "memory", FALSE, _ ("Enter a size, such as 512 MiB."));
   if (*self->max_price && !inf_submission_parse_price (self->max_price, &price_ucredits))

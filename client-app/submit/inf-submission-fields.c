@@ -14,10 +14,18 @@ find_text (InfSubmission *self, const char *field)
     const char *field;
     char **text;
   } texts[] = {
-    { "program", &self->program }, { "arguments", &self->arguments },
-    { "memory", &self->memory },   { "max-price", &self->max_price },
-    { "outputs", &self->outputs }, { "name", &self->name },
-    { "to", &self->to },           { "environment", &self->environment },
+    { "program", &self->program },
+    { "arguments", &self->arguments },
+    { "memory", &self->memory },
+    { "max-price", &self->max_price },
+    { "outputs", &self->outputs },
+    { "name", &self->name },
+    { "to", &self->to },
+    { "environment", &self->environment },
+    { "hosts", &self->hosts },
+    { "exclude", &self->exclude },
+    { "restart-files", &self->restart_files },
+    { "commands", &self->commands },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
@@ -29,6 +37,8 @@ find_text (InfSubmission *self, const char *field)
 static guint *
 find_number (InfSubmission *self, const char *field)
 {
+  if (g_str_equal (field, "ranks"))
+    return &self->ranks;
   if (g_str_equal (field, "nodes"))
     return &self->nodes;
   if (g_str_equal (field, "slots"))
@@ -71,8 +81,9 @@ set_internet (InfSubmission *self, gboolean is_wanted)
 /**
  * inf_submission_set_field:
  * @self: a submission
- * @field: program, arguments, environment, nodes, slots, minutes, retries, waits, internet, memory,
- * max-price, outputs, name, to; or a parameter's name after "parameter:"
+ * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, nodes,
+ * slots, minutes, retries, waits, internet, memory, max-price, outputs, name, to; or a parameter's
+ * name after "parameter:"
  * @text: as typed; "true" or "false" of waits and internet
  */
 void

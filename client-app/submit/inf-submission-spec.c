@@ -128,7 +128,7 @@ put_inputs (Spec *spec, const InfSubmission *self)
     {
       const InfSubmissionInput *input = self->inputs->pdata[i];
 
-      if (inf_submission_is_safe_name (input->name))
+      if (inf_submission_is_safe_place (input->name))
         add_input (spec, "inputs", input->name, input->path);
       else
         {
@@ -140,7 +140,16 @@ put_inputs (Spec *spec, const InfSubmission *self)
   /* the program is no input, though it lies beside them */
   if (spec->names->len > INF_SUBMISSION_MAX_INPUTS + (self->kind != INF_SUBMISSION_INSTALLED))
     inf_submission_problems_add (spec->problems, "inputs", FALSE,
-                                 _ ("A job takes 64 files at most. Pack them into one."));
+                                 _ ("A job takes 1,000 files at most. Put them into a folder."));
+}
+
+static void
+put_words (GVariantDict *dict, const char *key, const char *text)
+{
+  g_auto (GStrv) words = NULL;
+
+  if (inf_submission_split (text, &words) && words[0])
+    g_variant_dict_insert (dict, key, "^as", words);
 }
 
 static GVariant *
@@ -149,6 +158,7 @@ build (Spec *spec, const InfSubmission *self)
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_auto (GStrv) outputs = NULL;
   g_auto (GStrv) env = NULL;
+  g_autoptr (GVariant) commands = inf_submission_parse_commands (self->commands);
   GVariantBuilder inputs;
   guint64 memory_bytes = 0;
   guint64 price_ucredits = 0;
@@ -172,6 +182,13 @@ build (Spec *spec, const InfSubmission *self)
   if (*self->to)
     g_variant_dict_insert (&dict, "to", "s", self->to);
   g_variant_dict_insert (&dict, "internet", "s", self->internet);
+  put_words (&dict, "hosts", self->hosts);
+  put_words (&dict, "exclude", self->exclude);
+  put_words (&dict, "restart-files", self->restart_files);
+  if (g_variant_n_children (commands) > 0)
+    g_variant_dict_insert_value (&dict, "commands", commands);
+  if (self->ranks > 0)
+    g_variant_dict_insert (&dict, "ranks", "u", self->ranks);
   g_variant_dict_insert (&dict, "nodes", "u", self->nodes);
   g_variant_dict_insert (&dict, "slots", "u", self->slots);
   g_variant_dict_insert (&dict, "memory-bytes", "t", memory_bytes);
@@ -332,6 +349,9 @@ take_numbers (InfSubmission *self, GVariant *spec)
   guint64 memory_bytes = 0;
   guint64 price_ucredits = 0;
 
+  g_variant_lookup (spec, "ranks", "u", &self->ranks);
+  guint least = self->ranks > 0 ? 0 : 1;
+  self->nodes = self->slots = least;
   g_variant_lookup (spec, "nodes", "u", &self->nodes);
   g_variant_lookup (spec, "slots", "u", &self->slots);
   g_variant_lookup (spec, "retries", "u", &self->retries);
@@ -341,8 +361,8 @@ take_numbers (InfSubmission *self, GVariant *spec)
       g_free (self->max_price);
       self->max_price = inf_submission_format_price (price_ucredits);
     }
-  self->nodes = CLAMP (self->nodes, 1, INF_SUBMISSION_MAX_NODES);
-  self->slots = CLAMP (self->slots, 1, INF_SUBMISSION_MAX_SLOTS);
+  self->nodes = CLAMP (self->nodes, least, INF_SUBMISSION_MAX_NODES);
+  self->slots = CLAMP (self->slots, least, INF_SUBMISSION_MAX_SLOTS);
   self->retries = MIN (self->retries, INF_SUBMISSION_MAX_RETRIES);
   if (g_variant_lookup (spec, "time-limit-us", "t", &time_limit_us))
     /* rounded up: a job must not end before it did the last time */
@@ -365,6 +385,28 @@ take_words (GVariant *spec, const char *key, char **text)
     return;
   g_free (*text);
   *text = inf_submission_join (words);
+}
+
+static void
+take_commands (InfSubmission *self, GVariant *spec)
+{
+  g_autoptr (GVariant) commands
+      = g_variant_lookup_value (spec, "commands", G_VARIANT_TYPE ("a(usas)"));
+  GString *text = g_string_new (NULL);
+
+  for (gsize i = 0; commands && i < g_variant_n_children (commands); i++)
+    {
+      g_auto (GStrv) args = NULL;
+      char *program[] = { NULL, NULL };
+      guint32 ranks;
+
+      g_variant_get_child (commands, i, "(u&s^as)", &ranks, &program[0], &args);
+      g_autofree char *first = inf_submission_join (program), *rest = inf_submission_join (args);
+      g_string_append_printf (text, "%s-n %u %s%s%s", i > 0 ? " : " : "", ranks, first,
+                              *rest ? " " : "", rest);
+    }
+  g_free (self->commands);
+  self->commands = g_string_free (text, FALSE);
 }
 
 static void
@@ -401,6 +443,10 @@ inf_submission_from_spec (GVariant *spec, GPtrArray *tasks)
   take_inputs (self, spec);
   take_numbers (self, spec);
   take_words (spec, "outputs", &self->outputs);
+  take_words (spec, "hosts", &self->hosts);
+  take_words (spec, "exclude", &self->exclude);
+  take_words (spec, "restart-files", &self->restart_files);
+  take_commands (self, spec);
   take_words (spec, "env", &self->environment);
   if (!g_variant_lookup (spec, "args", "^as", &args))
     return self;

@@ -34,6 +34,10 @@ inf_submission_new (void)
   self->nodes = 1;
   self->slots = 1;
   self->minutes = 60;
+  self->hosts = g_strdup ("");
+  self->exclude = g_strdup ("");
+  self->restart_files = g_strdup ("");
+  self->commands = g_strdup ("");
   self->memory = g_strdup ("");
   self->max_price = g_strdup ("");
   self->outputs = g_strdup ("");
@@ -53,6 +57,10 @@ inf_submission_free (InfSubmission *self)
   g_free (self->arguments);
   g_free (self->environment);
   g_ptr_array_unref (self->inputs);
+  g_free (self->hosts);
+  g_free (self->exclude);
+  g_free (self->restart_files);
+  g_free (self->commands);
   g_free (self->memory);
   g_free (self->max_price);
   g_free (self->internet);

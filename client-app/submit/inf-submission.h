@@ -39,8 +39,13 @@ typedef struct
  *   those that belong to no parameter
  * @environment: NAME=VALUE, written as @arguments are
  * @inputs: (element-type InfSubmissionInput): besides those that are values of parameters
- * @nodes: computers
- * @slots: on each
+ * @ranks: processes of @program; 0: one in each slot
+ * @commands: further programs as typed: "-n 7 /path/worker ARGUMENT… : -n …"
+ * @nodes: computers; 0: as many as are needed
+ * @slots: on each; 0: the same
+ * @hosts: names of the computers to be used, as typed; "" for any
+ * @exclude: names of those not to be used
+ * @restart_files: patterns as typed
  * @minutes: the time limit
  * @retries: further attempts
  * @waits: for hosts that are not there now
@@ -62,8 +67,13 @@ typedef struct
   char *arguments;
   char *environment;
   GPtrArray *inputs;
+  guint ranks;
+  char *commands;
   guint nodes;
   guint slots;
+  char *hosts;
+  char *exclude;
+  char *restart_files;
   guint minutes;
   guint retries;
   gboolean waits;

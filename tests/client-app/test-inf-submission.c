@@ -1,5 +1,7 @@
 #include "client-app/submit/inf-submission.h"
 
+#include "common/inf-job-file.h"
+
 static const char task_text[]
     = "{'name': <'taskadd'>, 'title': <'Add Integers'>, 'description': <'All of them.'>,"
       " 'icon': <''>, 'parameters': <[{'name': <'input'>, 'title': <'File With Integers'>,"
@@ -221,6 +223,30 @@ test_a_file_finds_its_place (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_habits_survive_file_and_form (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) spec = g_variant_new_parsed (
+      "{'program': <'/case/master'>, 'ranks': <@u 1>, 'inputs': <[('.', '/case')]>,"
+      " 'commands': <[(@u 7, '/case/my worker', [':', 'a b']), (1, '/io', [])]>,"
+      " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'restart-files': <['restart.*']>}");
+  g_autofree char *text = inf_job_file_format (spec, "/case");
+  g_autoptr (GVariant) read = inf_job_file_parse (text, strlen (text), "/case", NULL);
+  g_autoptr (InfSubmission) form = inf_submission_from_spec (read, fixture->tasks);
+  g_autoptr (GVariant) again = inf_submission_to_spec (form, NULL, fixture->problems);
+
+  g_assert_cmpuint (form->nodes + form->slots, ==, 0);
+  for (gsize i = 0; i < g_variant_n_children (spec); i++)
+    {
+      g_autoptr (GVariant) value = NULL;
+      const char *key;
+
+      g_variant_get_child (spec, i, "{&sv}", &key, &value);
+      g_autoptr (GVariant) found = g_variant_lookup_value (again, key, NULL);
+      g_assert_cmpvariant (found, value);
+    }
+}
+
+static void
 test_prices_are_exact (Fixture *fixture, gconstpointer data)
 {
   static const char *const wrong[] = { "0", "-1", "1 credit", "0x3", "inf", "1e12" };
@@ -325,5 +351,6 @@ main (int argc, char **argv)
   ADD ("prices-are-exact", test_prices_are_exact);
   ADD ("fields-are-set-as-text", test_fields_are_set_as_text);
   ADD ("a-specification-makes-itself-again", test_a_specification_makes_itself_again);
+  ADD ("habits-survive-file-and-form", test_habits_survive_file_and_form);
   return g_test_run ();
 }

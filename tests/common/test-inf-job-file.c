@@ -104,7 +104,7 @@ test_too_many_inputs_are_refused (void)
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) spec = NULL;
 
-  for (guint i = 0; i < 65; i++)
+  for (guint i = 0; i < 1001; i++)
     g_string_append_printf (text, "[Input %u]\nPath=/tmp/%u\n", i, i);
   spec = parse (text->str, &error);
   g_assert_null (spec);
