@@ -9,6 +9,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-label.h"
 #include "widgets/inf-phrases.h"
+#include "client-app/jobs/inf-job-files.h"
 
 #include <glib/gi18n.h>
 
@@ -57,6 +58,7 @@ struct _InfClientJob
   AdwActionRow *most;
   InfJobSteps *steps;
   InfJobNodes *nodes;
+  InfJobFiles *files;
   AdwActionRow *program;
   AdwActionRow *submitted;
   AdwActionRow *summary;
@@ -187,6 +189,9 @@ describe_program (const InfJobFacts *facts)
 {
   g_autofree char *name = g_path_get_basename (facts->program);
 
+  /* one that asks for ranks has none before it is planned */
+  if (facts->nodes == 0)
+    return g_steal_pointer (&name);
   return g_strdup_printf (ngettext ("%s on %u node", "%s on %u nodes", facts->nodes), name,
                           facts->nodes);
 }
@@ -218,6 +223,7 @@ update (InfClientJob *self)
   show_details (self, facts);
   inf_job_steps_show (self->steps, facts);
   inf_job_nodes_show (self->nodes, facts);
+  inf_job_files_set_job (self->files, self->model, inf_job_facts_runs (facts) ? self->id : NULL);
 }
 
 static void
@@ -379,6 +385,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, most);
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, steps);
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, nodes);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJob, files);
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, program);
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, submitted);
   gtk_widget_class_bind_template_child (widget_class, InfClientJob, summary);
@@ -395,6 +402,7 @@ inf_client_job_class_init (InfClientJobClass *klass)
   signals[CLOSED] = g_signal_new ("closed", INF_TYPE_CLIENT_JOB, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                   NULL, G_TYPE_NONE, 0);
   g_type_ensure (INF_TYPE_CREDITS_LABEL);
+  g_type_ensure (INF_TYPE_JOB_FILES);
   g_type_ensure (INF_TYPE_JOB_NODES);
   g_type_ensure (INF_TYPE_JOB_STEPS);
   g_type_ensure (INF_TYPE_LOG_VIEW);

@@ -1,5 +1,6 @@
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
+#include "client-app/jobs/inf-job-files.h"
 
 #define RUNNING "job5running23456723456723456"
 
@@ -186,6 +187,47 @@ test_the_log_survives_a_restart (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (prints (fixture, "before"));
 }
 
+static void
+serve_two_parts (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
+{
+  guint64 offset;
+
+  if (!g_str_equal (method, "Jobs1.ReadFile"))
+    return;
+  g_variant_get_child (arguments, 3, "t", &offset);
+  inf_desktop_node_answer (
+      node, method,
+      g_variant_new ("(@ay)", g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, &"abcd"[offset],
+                                                         offset < 4 ? 2 : 0, 1)));
+}
+
+static void
+test_files_are_seen_and_saved (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GFile) target = g_file_new_build_filename (fixture->dir, "saved", NULL);
+  g_autofree char *text = NULL;
+
+  open_job (fixture, RUNNING);
+  inf_desktop_node_answer (fixture->node, "Jobs1.ListFiles",
+                           g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash')],)"));
+  inf_gui_test_click (fixture->root, "List the Files");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "log.<foam>"));
+  gtk_widget_grab_focus (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Save log.<foam>"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "job-files-light");
+
+  InfJobFiles *files = INF_JOB_FILES (inf_gui_test_find (fixture->root, INF_TYPE_JOB_FILES, NULL));
+  inf_desktop_node_set_hook (fixture->node, serve_two_parts, NULL);
+  inf_job_files_save (files, "ash", "log.<foam>", target);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The file is saved"));
+  /* what fails leaves that as it is */
+  inf_desktop_node_set_hook (fixture->node, NULL, NULL);
+  inf_desktop_node_fail (fixture->node, "Jobs1.ReadFile", "the job has ended");
+  inf_job_files_save (files, "ash", "log.<foam>", target);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "job has ended"));
+  g_assert_true (g_file_load_contents (target, NULL, &text, NULL, NULL, NULL));
+  g_assert_cmpstr (text, ==, "abcd");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -204,5 +246,6 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/client-job/one-that-is-not-known", test_one_that_is_not_known);
   INF_CLIENT_TEST ("/client-job/cancel-asks-and-goes-back", test_cancel_asks_and_goes_back);
   INF_CLIENT_TEST ("/client-job/the-log-survives-a-restart", test_the_log_survives_a_restart);
+  INF_CLIENT_TEST ("/client-job/files-are-seen-and-saved", test_files_are_seen_and_saved);
   return g_test_run ();
 }
