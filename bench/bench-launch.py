@@ -3,7 +3,6 @@
 agent that is in the host at once."""
 
 import os
-import stat
 import statistics
 import subprocess
 import sys
@@ -12,6 +11,7 @@ import time
 import openssh
 import rows
 from lab_grid import SUBMITTER, LabGrid
+from plain_mpi import remote_shell, write_agent
 
 WARM_UPS = 2
 
@@ -25,26 +25,6 @@ def seconds(command):
     if done.returncode != 0:
         sys.exit(f"{' '.join(command)}: exit status {done.returncode}\n{done.stdout}")
     return took
-
-
-def write_agent(lab):
-    """mpiexec's remote shell that takes no time to log in: it enters the host's namespaces."""
-    path = os.path.join(lab.directory, "agent")
-    with open(path, "w", encoding="utf-8") as file:
-        file.write("#!/bin/sh\nhost=$1\nshift\ncase $host in\n")
-        for host in lab.hosts:
-            file.write(f"{host}) exec {' '.join(lab.enter(host))} /bin/sh -c \"$*\" ;;\n")
-        file.write("esac\n")
-    os.chmod(path, stat.S_IRWXU)
-    return path
-
-
-def remote_shell(agent, arguments=""):
-    """mpiexec's options, which Open MPI 5.0 has given other names."""
-    version = subprocess.run(["mpiexec", "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout
-    kind, module = ("--mca", "plm_rsh") if ") 4." in version else ("--prtemca", "plm_ssh")
-    options = [kind, f"{module}_agent", agent]
-    return [*options, kind, f"{module}_args", arguments] if arguments else options
 
 
 def mpiexec(lab, program, *options):

@@ -2,6 +2,7 @@
  * another path between them, to compare.
  *
  *   job-network-probe                       the job: prints tcp_us, tcp_mib_s, mpi_us, mpi_mib_s
+ *   job-network-probe mpi                   any MPI job: mpi_us, mpi_mib_s, stream_mib_s
  *   job-network-probe serve ADDRESS PORT    answers, one connection after the other
  *   job-network-probe ADDRESS PORT          prints tcp_us and tcp_mib_s of that path
  */
@@ -18,7 +19,7 @@
 #include <unistd.h>
 
 #define ROUND_TRIPS 20000
-#define BLOCK_ROUND_TRIPS 500
+#define BLOCK_ROUND_TRIPS 200
 #define WARM_UP_ROUNDS 1000
 #define MIB 1024
 #define BLOCK_BYTES (1024 * 1024)
@@ -135,27 +136,49 @@ mpi_round_trip_us (int rank, char *data, int size, int n_rounds)
   return stream_measure_median_us (times_us, n_rounds);
 }
 
-static void
-measure_mpi (int rank, char *data)
+/* One way without a pause: a link of limited rate saves up while a ping-pong waits for its answer.
+ */
+static double
+mpi_stream_mib_s (int rank, char *data)
 {
+  MPI_Barrier (MPI_COMM_WORLD);
+  double start_us = stream_measure_now_us ();
+  for (int i = 0; i < BLOCK_ROUND_TRIPS; i++)
+    if (rank == 0)
+      MPI_Send (data, BLOCK_BYTES, MPI_CHAR, 1, 0, MPI_COMM_WORLD);
+    else
+      MPI_Recv (data, BLOCK_BYTES, MPI_CHAR, 0, 0, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
+  return BLOCK_ROUND_TRIPS * 1e6 / (stream_measure_now_us () - start_us);
+}
+
+static void
+measure_mpi (void)
+{
+  static char data[BLOCK_BYTES];
+  int rank;
+
+  MPI_Init (NULL, NULL);
+  MPI_Comm_rank (MPI_COMM_WORLD, &rank);
   mpi_round_trip_us (rank, data, 1, WARM_UP_ROUNDS);
   double small_us = mpi_round_trip_us (rank, data, 1, ROUND_TRIPS);
   double large_us = mpi_round_trip_us (rank, data, BLOCK_BYTES, BLOCK_ROUND_TRIPS);
+  double stream_mib_s = mpi_stream_mib_s (rank, data);
 
   if (rank == 1)
-    printf ("mpi_us %.2f\nmpi_mib_s %.1f\n", small_us, 2e6 / large_us);
+    printf ("mpi_us %.2f\nmpi_mib_s %.1f\nstream_mib_s %.1f\n", small_us, 2e6 / large_us,
+            stream_mib_s);
+  MPI_Finalize ();
 }
 
 /* Sockets first and MPI afterwards, since a rank that waits in MPI would take the processor. */
 static void
-be_the_job (int argc, char **argv)
+be_the_job (void)
 {
   unsigned index = own_index ();
   const char *rank_text = getenv ("OMPI_COMM_WORLD_RANK");
   int rank = rank_text ? atoi (rank_text) : -1;
-  char *data = calloc (1, BLOCK_BYTES);
 
-  if (index == 0 || rank < 0 || rank > 1 || !data)
+  if (index == 0 || rank < 0 || rank > 1)
     {
       fprintf (stderr, "to be run by: infinity run --nodes 2 job-network-probe\n");
       exit (2);
@@ -165,10 +188,7 @@ be_the_job (int argc, char **argv)
   else
     /* rank 0's host is the participant before this one */
     measure_tcp (address_of (JOB_NETWORK | (index - 1), JOB_PORT));
-  MPI_Init (&argc, &argv);
-  measure_mpi (rank, data);
-  MPI_Finalize ();
-  free (data);
+  measure_mpi ();
 }
 
 int
@@ -181,9 +201,11 @@ main (int argc, char **argv)
       while (1)
         serve_next (listener);
     }
+  else if (argc == 2 && strcmp (argv[1], "mpi") == 0)
+    measure_mpi ();
   else if (argc == 3)
     measure_tcp (address_of (ntohl (inet_addr (argv[1])), (unsigned)atoi (argv[2])));
   else
-    be_the_job (argc, argv);
+    be_the_job ();
   return 0;
 }

@@ -84,7 +84,12 @@ class Lab:
 
 
 class LabGrid(Lab):
-    """A lab whose hosts are members of one grid and know each other; the first submits."""
+    """A lab whose hosts are members of one grid and know each other; the first submits, and the others have
+    `policy`, options of `host set`."""
+
+    def __init__(self, *arguments, policy=(), **options):
+        super().__init__(*arguments, **options)
+        self.policy = policy
 
     def daemon_pid(self, host):
         """infinityd's, as this machine numbers it."""
@@ -102,6 +107,8 @@ class LabGrid(Lab):
         self.on(SUBMITTER, self.infinity, "grid", "create", "bench", "--node-name", SUBMITTER)
         self.on(SUBMITTER, self.infinity, "host", "stop")
         for host in self.hosts[1:]:
+            if self.policy:
+                self.on(host, self.infinity, "host", "set", *self.policy)
             token = self.on(SUBMITTER, self.infinity, "grid", "invite").split()[0]
             self.on(host, self.infinity, "grid", "join", token, "--node-name", host)
         deadline = time.monotonic() + JOIN_TIMEOUT_S

@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""MPI between the hosts of a lab: ping-pong against bare TLS relays and, on links of 1 Gbit/s, against plain mpiexec;
+LAMMPS against plain mpiexec."""
+
+import os
+import re
+import shutil
+import statistics
+import sys
+
+import rows
+from lab_grid import SUBMITTER, LabGrid, run
+from plain_mpi import remote_shell, write_agent
+
+LOOP_TIME = "Loop time of"
+
+
+def by_infinity(lab, n_hosts, *command):
+    return [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--host", ",".join(lab.hosts[1:1 + n_hosts]), *command]
+
+
+def by_mpiexec(lab, n_hosts, *command):
+    """At its best: each host sees all cores, so ranks are not bound, and yield where there are more of them than cores."""
+    is_crowded = n_hosts > len(os.sched_getaffinity(0))
+    return [*lab.enter(SUBMITTER, "--net", "--uts"), "mpiexec", "--allow-run-as-root", *remote_shell(write_agent(lab)),
+            "--bind-to", "none", "--mca", "pml", "ob1", "--mca", "btl", "self,tcp", "--mca", "mpi_yield_when_idle", str(int(is_crowded)),
+            "-x", "OMP_NUM_THREADS=1", "--wdir", lab.directory, "--host", ",".join(lab.hosts[1:1 + n_hosts]), *command]
+
+
+def in_turn(options, ours, reference, text_input=""):
+    """What both sides printed in each round."""
+    return [(run(ours, text_input), run(reference, text_input)) for _ in range(options.rounds)]
+
+
+def row(rounds, what, unit, reach, *labels):
+    """Of the numbers behind the labels, ours and the reference's."""
+    ours, reference = ([float(re.search(label + r" ([\d.]+)", printed[side])[1]) for printed in rounds]
+                       for side, label in enumerate(labels))
+    return rows.Row(what, unit, statistics.median(ours), statistics.median(reference),
+                    statistics.median(a / b for a, b in zip(ours, reference)), reach, ours, reference)
+
+
+def measure(options, lab):
+    programs = os.path.join(os.path.abspath(options.build_dir), "bench")
+    probe = [os.path.join(programs, "job-network-probe"), "mpi"]
+    rounds = in_turn(options, by_infinity(lab, 2, *probe), [*lab.enter(lab.hosts[1]), os.path.join(programs, "tls-relay")])
+    yield row(rounds, "1 byte there and back; bare TLS relays", "us", "<= 1.2", "mpi_us", "relay_us")
+    yield row(rounds, "1 MiB there and back; bare TLS relays", "MiB/s", ">= 1.1", "mpi_mib_s", "relay_mib_s")
+
+    with open(os.path.join(os.path.dirname(__file__), "in.melt"), encoding="utf-8") as file:
+        melt = file.read()
+    lammps = [shutil.which("lmp"), "-log", "none"]
+    for n_hosts, reach in ((2, "<= 1.5"), (4, "<= 2")):
+        what = f"LAMMPS melt on {n_hosts} hosts; plain mpiexec"
+        if lammps[0]:
+            rounds = in_turn(options, by_infinity(lab, n_hosts, *lammps), by_mpiexec(lab, n_hosts, *lammps), melt)
+            yield row(rounds, what, "s", reach, LOOP_TIME, LOOP_TIME)
+        else:
+            yield rows.Row(what, "s", None, None, None, reach, reference_note="sudo apt install lammps")
+
+    for host in lab.hosts[1:3]:
+        run([lab.infinity, "lab", "rate", "--name", lab.name, host, "1000"])
+    rounds = in_turn(options, by_infinity(lab, 2, *probe), by_mpiexec(lab, 2, *probe))
+    yield row(rounds, "messages of 1 MiB at 1 Gbit/s; plain mpiexec", "MiB/s", ">= 0.9", "stream_mib_s", "stream_mib_s")
+
+
+def main():
+    options = rows.arguments(__doc__)
+    with LabGrid(options.build_dir) as lab:
+        table = list(measure(options, lab))
+    return rows.finish(table, options.json)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
