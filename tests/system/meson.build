@@ -93,6 +93,10 @@ test('grid-debians',
 test('grid-habits-trixie', system_programs['inf-habits'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
+# LAMMPS, HPCC, MrBayes and others, where they are installed
+test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
+  protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
+
 # a whole minute of standing still
 test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 150, depends: system_depends, is_parallel: false)

@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+"""Programs that people run on clusters, on two hosts of a lab. Each is run by mpirun in one copy of its folder and by
+`infinity run --input .` in another, and has to find the same.
+
+usage: test-programs.py BUILD-DIR [NAME…]
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
+sys.path.insert(0, str(BENCH))
+from lab_grid import SUBMITTER, LabGrid
+
+MRBAYES = "/usr/lib/mrbayes-mpi/mb-mpi"
+
+
+class Case:
+    """A folder, and the lab to run what is in it."""
+
+    def __init__(self, lab, name):
+        self.lab = lab
+        self.folder = pathlib.Path(lab.directory, name)
+        self.folder.mkdir()
+
+    def write(self, name, text):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+        if text.startswith("#!"):
+            path.chmod(0o755)
+
+    def type(self, line, folder=None):
+        return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
+
+    def compare(self, command, pattern, options="", then="true"):
+        """What `pattern` finds in the output of the command and of `then`: something, and the same both ways."""
+        reference = shutil.copytree(self.folder, f"{self.folder}-mpirun", symlinks=True)
+        expected = self.type("ulimit -s $(ulimit -Hs); OMP_NUM_THREADS=1 mpirun --allow-run-as-root --oversubscribe "
+                             f"{command}; {then}", reference)
+        printed = self.type(f"{self.lab.infinity} run --input . --to . {options} {command}; {then}")
+        found = sorted(re.findall(pattern, printed, re.MULTILINE))
+        if not found or found != sorted(re.findall(pattern, expected, re.MULTILINE)):
+            sys.exit(f"mpirun:\n{expected}\ninfinity run:\n{printed}")
+        return found
+
+
+def lammps(case):
+    shutil.copy(BENCH / "in.melt", case.folder)
+    steps = case.compare("-n 4 lmp < in.melt", r"^ +\d+(?: +-?[\d.]+){5} *$", then="grep -q 'on 4 procs' log.lammps")
+    assert len(steps) == 6
+
+
+def hpcc(case):
+    # HPL.dat's lines: a matrix of 200 in blocks of 40 on 2 × 2 ranks, and one choice of each algorithm
+    case.write("hpccinf.txt", "\n".join("- - HPL.out 8 1 200 1 40 0 1 2 2 16.0 1 2 1 4 1 2 1 1 1 1 1 1 2 64 0 0 1 8 - 0 0 0 0".split()) + "\n")
+    found = case.compare("-n 4 hpcc", r"^(?:Success|CommWorldProcs|HPL_Anorm1|PTRANS_residual|MPIFFT_N)=.*", then="cat hpccoutf.txt")
+    assert "Success=1" in found and "CommWorldProcs=4" in found
+
+
+def mrbayes(case):
+    """With BEAGLE it crashes at its end, under mpirun too."""
+    case.write("trees.nex", """#NEXUS
+begin data; dimensions ntax=5 nchar=16; format datatype=dna; matrix
+oak ACGTACGTTGCAAGCT
+elm ACGTACGATGCAAGCT
+ash ACCTACGATGGAAGTT
+fir TCCTAGGATGGACGTT
+yew TCCTAGGAAGGACGTA
+; end;
+begin mrbayes; set usebeagle=no autoclose=yes seed=7 swapseed=7; mcmc ngen=1000 samplefreq=100 nchains=2; end;
+""")
+    assert len(case.compare(f"-n 4 {MRBAYES} trees.nex", r"^\d+\t-.*", then="cat trees.nex.run?.p")) == 22
+
+
+def case_folder(case):
+    """As OpenFOAM has it: each rank reads and writes a folder of its own, and scripts call each other."""
+    for rank in range(4):
+        case.write(f"processor{rank}/0/U", f"{rank}\n")
+    case.write("system/controlDict", "end=0.5\n")
+    (case.folder / "constant").mkdir()
+    case.write("bin/step", '#!/bin/sh -e\nmkdir "$1/$2"; echo "U $(($(cat "$1/0/U") * 2))" >"$1/$2/U"\n')
+    case.write("Allrun", "#!/bin/sh -e\n. system/controlDict; test -d constant; bin/step processor$OMPI_COMM_WORLD_RANK $end\n")
+    assert case.compare("-n 4 ./Allrun", r"^U (\d)", then="cat processor?/0.5/U") == list("0246")
+
+
+def mpi4py_modules(case):
+    case.write("model/__init__.py", "def square(x): return x * x\n")
+    case.write("main.py", "from mpi4py import MPI\nimport model\n"
+               "total = MPI.COMM_WORLD.reduce(model.square(MPI.COMM_WORLD.rank))\nif total: print('sum', total)\n")
+    assert case.compare("-n 4 python3 main.py", r"sum (\d+)") == ["14"]
+
+
+def mpi4py_futures(case):
+    case.write("main.py", "from mpi4py.futures import MPIPoolExecutor\ndef square(x): return x * x\n"
+               "if __name__ == '__main__':\n    with MPIPoolExecutor() as pool: print('sum', sum(pool.map(square, range(10))))\n")
+    assert case.compare("-n 1 python3 main.py", r"sum (\d+)", options="-N 2 --slots 2") == ["285"]
+
+
+def fortran(case):
+    """64 MB on the stack."""
+    case.write("field.f90", """program field
+  use mpi
+  integer :: status, n_ranks
+  call mpi_init(status)
+  call mpi_comm_size(mpi_comm_world, n_ranks, status)
+  call fill(2000000 * n_ranks)
+  call mpi_finalize(status)
+contains
+  subroutine fill(n)
+    real(8) :: values(n)
+    values = 1
+    call mpi_allreduce(mpi_in_place, values, 10, mpi_real8, mpi_sum, mpi_comm_world, status)
+    print *, 'sum', nint(sum(values))
+  end subroutine
+end program
+""")
+    case.type("mpif90 -fstack-arrays -o field field.f90")
+    assert case.compare("-n 4 ./field", r"sum +(\d+)") == ["8000030"] * 4
+
+
+def java(case):
+    """Digests need java.security, which lies in /etc."""
+    case.write("Digest.java", """class Digest { public static void main(String[] args) throws Exception {
+  byte[] rank = System.getenv("OMPI_COMM_WORLD_RANK").getBytes();
+  System.out.println("digest " + new java.math.BigInteger(1, java.security.MessageDigest.getInstance("SHA-256").digest(rank)));
+} }
+""")
+    case.type("javac Digest.java")
+    assert len(case.compare("-n 3 java Digest", r"digest \d+")) == 3
+
+
+def r(case):
+    case.write("mean.R", 'set.seed(1); cat(paste("mean", mean(rnorm(100)), "\\n"))\n')
+    case.compare("-n 1 Rscript mean.R", r"mean \S+")
+
+
+# what each needs, and Debian's package of that
+MPI4PY = ("/usr/lib/python3/dist-packages/mpi4py", "python3-mpi4py")
+NEEDS = {
+    lammps: ("/usr/bin/lmp", "lammps"),
+    hpcc: ("/usr/bin/hpcc", "hpcc"),
+    mrbayes: (MRBAYES, "mrbayes-mpi"),
+    case_folder: ("/bin/sh", "dash"),
+    mpi4py_modules: MPI4PY,
+    mpi4py_futures: MPI4PY,
+    fortran: ("/usr/bin/gfortran", "gfortran"),
+    java: ("/usr/bin/javac", "default-jdk-headless"),
+    r: ("/usr/bin/Rscript", "r-base-core"),
+}
+
+
+def main():
+    tests = [test for test in NEEDS if test.__name__ in sys.argv[2:] or not sys.argv[2:]]
+    os.environ["PATH"] = "/usr/bin:/usr/sbin"  # the python3 that has mpi4py, as in a job
+    print(f"1..{len(tests)}")
+    with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2", "--offers", "lmp,hpcc,python3,java,Rscript"]) as lab:
+        for number, test in enumerate(tests, 1):
+            path, package = NEEDS[test]
+            if os.path.exists(path):
+                test(Case(lab, test.__name__))
+                print(f"ok {number} {test.__name__}", flush=True)
+            else:
+                print(f"ok {number} {test.__name__} # SKIP it takes: sudo apt install {package}")
+
+
+if __name__ == "__main__":
+    main()
