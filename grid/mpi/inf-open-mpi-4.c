@@ -38,6 +38,9 @@ configure (InfSandboxConfig *config, gboolean has_log)
                           is_launcher ? INF_SANDBOX_AGENT_PATH : "/bin/false");
   g_string_append (text, "plm_rsh_no_tree_spawn = 1\n");
   g_string_append (text, "plm_rsh_num_concurrent = 512\n");
+  /* The launcher's cores would count in MPI_UNIVERSE_SIZE, and more be spawned than there are
+   * slots. */
+  g_string_append (text, "orte_set_default_slots = 0\n");
   if (has_log)
     g_string_append (text, "orte_fork_agent = " INF_SANDBOX_TEE_PATH " " INF_SANDBOX_LOG_PATH "\n");
   g_string_append (text, "orte_abort_on_non_zero_status = 1\n");

@@ -29,6 +29,9 @@ configure_daemon (InfSandboxConfig *config, gboolean has_log)
                           is_launcher ? INF_SANDBOX_AGENT_PATH : "/bin/false");
   g_string_append (text, "plm_ssh_no_tree_spawn = 1\n");
   g_string_append (text, "plm_ssh_num_concurrent = 512\n");
+  /* The launcher's cores would count in MPI_UNIVERSE_SIZE, and more be spawned than there are
+   * slots. */
+  g_string_append (text, "prte_set_default_slots = 0\n");
   if (has_log)
     g_string_append (text,
                      "odls_base_exec_agent = " INF_SANDBOX_TEE_PATH " " INF_SANDBOX_LOG_PATH "\n");

@@ -195,7 +195,8 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 {
   InfJobRunner *self = user_data;
 
-  if (!self->log)
+  /* While this node takes its daemons away, mpiexec gives advice about firewalls and paths. */
+  if (!self->log || (is_error && self->is_stopping))
     return;
   inf_job_log_add (self->log, data, is_error);
   inf_job_runner_tell (self, INF_JOB_NEWS_LOG);

@@ -9,7 +9,7 @@
  *   system-mpi report WORD…   every rank speaks on both outputs; rank 0 writes report.txt: its
  *                             arguments, how many ranks there are, and the file input.txt
  *   system-mpi exit STATUS    every rank returns STATUS
- *   system-mpi spawn N        starts N more of itself, and says how many have answered
+ *   system-mpi spawn          fills the free slots with itself, and says how many have answered
  *   system-mpi abort STATUS   the last rank calls MPI_Abort()
  *   system-mpi signal NUMBER  the last rank gets a signal
  *   system-mpi hang           says "up", and never ends
@@ -72,14 +72,15 @@ static int
 run_spawn (char **argv)
 {
   MPI_Comm others;
-  int one = 1, sum = 0;
+  int one = 1, sum = 0, *n_slots, is_known;
 
   MPI_Comm_get_parent (&others);
   if (others != MPI_COMM_NULL)
     MPI_Reduce (&one, NULL, 1, MPI_INT, MPI_SUM, 0, others);
   else
     {
-      MPI_Comm_spawn (argv[0], argv + 1, atoi (argv[2]), MPI_INFO_NULL, 0, MPI_COMM_SELF, &others,
+      MPI_Comm_get_attr (MPI_COMM_WORLD, MPI_UNIVERSE_SIZE, &n_slots, &is_known);
+      MPI_Comm_spawn (argv[0], argv + 1, *n_slots - 1, MPI_INFO_NULL, 0, MPI_COMM_SELF, &others,
                       MPI_ERRCODES_IGNORE);
       MPI_Reduce (NULL, &sum, 1, MPI_INT, MPI_SUM, MPI_ROOT, others);
       printf ("%d answered\n", sum);
@@ -99,7 +100,7 @@ main (int argc, char **argv)
     status = run_report (argc, argv, rank, n_ranks);
   else if (argc == 3 && strcmp (argv[1], "exit") == 0)
     status = atoi (argv[2]);
-  else if (argc == 3 && strcmp (argv[1], "spawn") == 0)
+  else if (argc == 2 && strcmp (argv[1], "spawn") == 0)
     status = run_spawn (argv);
   else if (argc == 3 && strcmp (argv[1], "abort") == 0 && rank == n_ranks - 1)
     MPI_Abort (MPI_COMM_WORLD, atoi (argv[2]));
