@@ -43,6 +43,22 @@ hint_at_file (const char *program)
                           program);
 }
 
+/* On a cluster all nodes see the folder. Nothing goes to other people's machines unasked. */
+static void
+hint_at_inputs (char **arguments)
+{
+  for (; !opt.inputs && !inf_list_options.is_quiet && *arguments; arguments++)
+    {
+      if (g_str_equal (*arguments, ":"))
+        return;
+      if (g_path_is_absolute (*arguments) || !g_file_test (*arguments, G_FILE_TEST_IS_REGULAR))
+        continue;
+      inf_terminal_message ("%s is not sent along; “--input .” would bring all that is here.",
+                            *arguments);
+      return;
+    }
+}
+
 /* What a task takes is known here: nobody's machine is needed to tell it. */
 static void
 print_help (GVariant *task)
@@ -87,6 +103,7 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
   if (strchr (arguments[0], '/'))
     {
       spec = inf_job_request_build (&opt, NULL, arguments, error);
+      hint_at_inputs (arguments + 1);
       *ret_client = spec ? inf_client_connect (error) : NULL;
       return *ret_client ? g_steal_pointer (&spec) : NULL;
     }
@@ -100,7 +117,10 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
     }
   spec = inf_job_request_build (&opt, task, arguments, error);
   if (spec && !task)
-    hint_at_file (arguments[0]);
+    {
+      hint_at_file (arguments[0]);
+      hint_at_inputs (arguments + 1);
+    }
   return g_steal_pointer (&spec);
 }
 

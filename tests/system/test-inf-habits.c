@@ -54,6 +54,7 @@ test_several_programs (void)
   assert_prints ("infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
                  "0 master a x\n1 worker a y\n2 worker a y\n");
   assert_prints ("infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
+  assert_prints ("infinity run ./master worker", "worker is not sent along*");
   assert_prints ("infinity run ./master a : b", "*write “--” before the program*");
 }
 

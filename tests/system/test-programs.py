@@ -137,6 +137,8 @@ def java(case):
 def r(case):
     case.write("mean.R", 'set.seed(1); cat(paste("mean", mean(rnorm(100)), "\\n"))\n')
     case.compare("-n 1 Rscript mean.R", r"mean \S+")
+    assert os.path.getsize("/etc/R/Renviron.site") > 0, "it is where people keep tokens"
+    assert case.type(f"{case.lab.infinity} run /bin/cat /etc/R/Renviron.site") == ""
 
 
 # what each needs, and Debian's package of that
