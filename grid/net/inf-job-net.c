@@ -6,6 +6,7 @@
 
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 /* Of one job, in each direction: 250 hosts of 4 ranks, all connected to all others, stay below. */
@@ -182,10 +183,18 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Request) request = user_data;
   int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, NULL);
+  int ends[2];
 
+  /* The process waits no more, but the other side has a connection by now. That one ends empty, as
+   * after any close(); of a reset Open MPI would complain whenever two ranks dial each other. */
+  if (fd < 0 && socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0)
+    {
+      fd = ends[0];
+      close (ends[1]);
+    }
   if (fd >= 0)
     inf_link_channel_attach (request->channel, &(InfSplice){ fd, fd, -1 });
-  else /* the process waits no more */
+  else
     inf_link_channel_close (request->channel);
 }
 
