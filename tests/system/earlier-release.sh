@@ -3,11 +3,12 @@
 # this clone's history and kept in the build tree. Skips where the history is missing.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
-release=3af1f05f71b2ffb493cf68aba2f10071c6fbd22b # the first that says which protocols it speaks
+# the first that says which protocols it speaks
+release=$(git -C "$here" log --diff-filter=A --format=%H -- :/common/inf-protocols.c 2>/dev/null | tail -n 1) || true
 
 root=$INFINITY_TEST_ROOT/earlier-release
 if [ ! -e "$root/built" ]; then
-  if ! git -C "$here" cat-file -e "$release^{commit}" 2>/dev/null; then
+  if ! git -C "$here" cat-file -e "$release^" 2>/dev/null; then
     echo "1..0 # SKIP this clone has no history to build an earlier release from"
     exit 0
   fi
@@ -15,8 +16,8 @@ if [ ! -e "$root/built" ]; then
   mkdir -p "$root/source"
   git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$release" | tar -x -C "$root/source"
   {
-    meson setup "$root/build" "$root/source" -Dapps=disabled
-    ninja -C "$root/build" cli/infinity daemon/infinityd grid/infinity-{sandbox,agent,tee} tasks/taskadd{,.task}
+    meson setup "$root/build" "$root/source" -Dapps=disabled -Dtests=false -Dbuildtype=plain
+    ninja -C "$root/build"
   } >&2
   touch "$root/built"
 fi
