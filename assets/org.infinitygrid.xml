@@ -223,6 +223,9 @@
       slots u            ranks at once; 0: the number of cores
       memory-bytes t     for all jobs together; 0: three quarters of the machine's
       disk-bytes t       what the files of all jobs together may take; 0: no limit
+      upload-rate t      bytes of files that this node sends a second; 0, as for the next two: no limit
+      download-rate t    that it fetches
+      monthly-bytes t    both together in a month
       price t            micro-credits per node and second
       max-seconds u      longest lease; 0: no limit
       grace-seconds u    from SIGTERM to the end of a program when the owner takes the machine back; 5 to 90
@@ -250,7 +253,8 @@
                          of off: sharing-off;
                          of unable: no-sandbox (see Obstacle), or Node1's State when it is not connected: unregistered, locked, moved,
                          no-grid, offline, disconnecting;
-                         of paused: snoozed, outside-hours, on-battery, power-unknown, in-use, idle-unknown, busy, lent-by-another
+                         of paused: snoozed, outside-hours, on-battery, power-unknown, in-use, idle-unknown, busy, lent-by-another,
+                         traffic-used
       until-unix x       when it will end by itself, as far as known; 0 unknown
       leases u           jobs of others here now
       running s          while paused with leases: finish or stop
@@ -589,7 +593,8 @@
     A transfer is an a{sv}; one that has ended is listed until another run of infinityd, fifty at most:
       id s               of the transfer              sha256 s          name s
       size t             0 while unknown              got t             bytes so far
-      from s             the peer's name, "" before   state s           looking, fetching, done, failed, cancelled
+      from s             the peer's name, "" before   state s           offered, looking, fetching, done, failed, cancelled
+      rate t             bytes a second, now          sources u         how many send it now
       message s          of failed: why, for people   to s              the file it is saved to as well, "" for none
       began-unix x       ended-unix x                 0 before
 
@@ -623,12 +628,40 @@
     </method>
     <!-- Fetches a file from whoever shares it; answers once it is found, within three seconds. FILE: a hash, a unique beginning of
          one, or a name that only one has. NAME: what to call it, "" for what the peer that has it does. TO: an absolute path to
-         save it to as well, "" for none; never over an existing file. -->
+         save it to as well, or a folder for it, "" for none; never over an existing file. -->
     <method name="Fetch">
       <arg name="file" type="s" direction="in"/>
       <arg name="name" type="s" direction="in"/>
       <arg name="to" type="s" direction="in"/>
       <arg name="transfer" type="s" direction="out"/>
+    </method>
+    <!-- Shares a folder or a file where it lies, or does so no longer. PATH: absolute. Its files are hashed afterwards. -->
+    <method name="SetShared">
+      <arg name="path" type="s" direction="in"/>
+      <arg name="shared" type="b" direction="in"/>
+    </method>
+    <!-- paths as, files u (that can be found in them), left-out u (that can't be read or named), busy b (whether they are being looked
+         through), to-hash t (bytes). -->
+    <method name="GetSharing">
+      <arg name="sharing" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Hashes all that is shared, and drops what is damaged. DAMAGED: names, or hashes of what has none. COPY: as in Copies1. -->
+    <method name="Check">
+      <arg name="copy" type="s" direction="in"/>
+      <arg name="checked" type="u" direction="out"/>
+      <arg name="damaged" type="as" direction="out"/>
+    </method>
+    <!-- Offers a file to one peer, and to nobody else. Answers when it has arrived, within a day; Refused when it is declined.
+         COPY: as in Copies1; cancelling it withdraws the offer. -->
+    <method name="Send">
+      <arg name="path" type="s" direction="in"/>
+      <arg name="peer" type="s" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
+    </method>
+    <!-- Fetches a file that is offered; it is not shared. TO: as for Fetch, but not "". CancelTransfer declines. -->
+    <method name="Accept">
+      <arg name="transfer" type="s" direction="in"/>
+      <arg name="to" type="s" direction="in"/>
     </method>
     <method name="ListTransfers">
       <arg name="transfers" type="aa{sv}" direction="out"/>

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Files from one host of a lab to another, against scp and rsync between the same two."""
+"""Files from one host of a lab to another and to eight, against scp, rsync, iperf3 and libtorrent."""
 
 import contextlib
+import json
 import os
 import shutil
 import statistics
@@ -17,6 +18,9 @@ SENDER, RECEIVER = "oak", "elm"
 CIPHER = "aes128-gcm@openssh.com"  # the fastest that OpenSSH has where the processor knows AES
 LARGE_MIB = 1024
 N_SMALL, SMALL_BYTES = 10_000, 4096
+SWARM_MIB, SWARM_HOSTS, SWARM_MBIT = 256, 8, 200
+HUGE_MIB = 10 * 1024
+TORRENT = ["/usr/bin/python3", os.path.join(os.path.dirname(os.path.abspath(__file__)), "torrent_peer.py")]
 
 
 class Folder:
@@ -32,8 +36,9 @@ class Folder:
         os.mkdir(self.path)
         for number, size in enumerate(sizes):
             with open(os.path.join(self.path, str(number)), "wb") as file:
+                block = os.urandom(min(size, 1 << 20))  # nobody compresses, or looks for equal blocks
                 for _ in range(0, size, 1 << 20):
-                    file.write(os.urandom(min(size, 1 << 20)))
+                    file.write(block)
         self.receiver_mib = []
 
     @contextlib.contextmanager
@@ -44,6 +49,7 @@ class Folder:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.peer, port = process.stdout.readline().split()
         self.address = f"{self.lab.addresses[SENDER]}:{port}"
+        os.sync()
         yield
         self.sender_mib = float(process.communicate()[0])
 
@@ -62,7 +68,7 @@ class Folder:
         return took_s
 
     def scp(self):
-        return self._time("scp", "-q", "-r", "-F", self.ssh.split()[2], "-c", CIPHER,
+        return self._time("scp", "-q", "-O", "-r", "-F", self.ssh.split()[2], "-c", CIPHER,
                           f"{SENDER}:{self.path}", self.got)[0]
 
     def rsync(self):
@@ -82,34 +88,118 @@ def compare(folder, rounds, what, *references):
                     ratio, ">= 1.0", ours, others[best])
 
 
-def ensure_rsync(may_install):
-    if shutil.which("rsync"):
+def shape(lab, mbit):
+    for host in lab.hosts:
+        lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(mbit)])
+
+
+def iperf_mbit(lab):
+    with subprocess.Popen([*lab.enter(SENDER), "iperf3", "--server", "--one-off", "--forceflush"],
+                          stdout=subprocess.PIPE) as server:
+        server.stdout.readline()
+        told = lab.on(RECEIVER, "iperf3", "--client", lab.addresses[SENDER], "--reverse", "--time", "4", "--json")
+        server.communicate()
+    return json.loads(told)["end"]["sum_received"]["bits_per_second"] / 1e6
+
+
+def measure_pair(build_dir, rounds):
+    with lab_grid.Lab(build_dir, 2) as lab, openssh.Servers(lab, [SENDER]) as servers:
+        small = Folder(lab, servers, build_dir, "small", [SMALL_BYTES] * N_SMALL)
+        with small.served():
+            yield compare(small, rounds, f"{N_SMALL} files of 4 KiB", small.rsync)
+        large = Folder(lab, servers, build_dir, "large", [LARGE_MIB << 20])
+        with large.served():
+            yield compare(large, rounds, f"a file of {LARGE_MIB} MiB", large.scp, large.rsync)
+            shape(lab, 1000)
+            ours, wire = (LARGE_MIB << 23) / 1e6 / large.ours(), iperf_mbit(lab)
+            yield rows.Row("the same at 1 Gbit/s; iperf3", "Mbit/s", ours, wire, ours / wire, ">= 0.9")
+
+
+def measure_memory(build_dir, _):
+    with lab_grid.Lab(build_dir, 2) as lab:
+        huge = Folder(lab, openssh.Servers(lab, []), build_dir, "huge", [HUGE_MIB << 20])
+        with huge.served():
+            shutil.rmtree(huge.path)
+            huge.ours()
+    for end, mib in (("sender", huge.sender_mib), ("receiver", huge.receiver_mib[0])):
+        yield rows.Row(f"memory of the {end} while {HUGE_MIB} MiB move", "MiB", mib, None, None, "<= 40")
+
+
+def time_lines(commands, is_done):
+    """Starts all at once: seconds until each has printed a line that `is_done` takes."""
+    begin = time.monotonic()
+    processes = [subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True) for command in commands]
+    for process in processes:
+        if not any(map(is_done, process.stdout)):
+            sys.exit(f"{' '.join(process.args)} did not finish")
+    took_s = time.monotonic() - begin
+    for process in processes:
+        process.communicate()
+    return took_s
+
+
+def measure_swarm(build_dir, _):
+    """Whole nodes, from `infinity run` until the job has left the state "staging"."""
+    with lab_grid.LabGrid(build_dir, 1 + SWARM_HOSTS) as lab:
+        path = os.path.join(lab.directory, "input")
+        with open(path, "wb") as file:
+            file.write(os.urandom(SWARM_MIB << 20))
+        shape(lab, SWARM_MBIT)
+
+        def stage(n_hosts):
+            run = [lab.infinity, "run", "--nodes", str(n_hosts), "--time-limit", "1m", "--input", path, "/usr/bin/true"]
+            return time_lines([lab.command(SENDER, *run)],
+                              lambda line: any(state in line for state in ("checking", "launching", "running")))
+
+        one_s, all_s = stage(1), stage(SWARM_HOSTS)
+        what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s"
+        yield rows.Row(f"{what}; to one", "s", all_s, one_s, all_s / one_s, "<= 1.3")
+
+        lab_grid.run([*TORRENT, "make", path])
+        torrent_s = time_lines(
+            [[*lab.enter(host, "--net"), *TORRENT, "join", path, lab.directory if host == SENDER else f"{path}.{host}",
+              *(lab.addresses[other] for other in lab.hosts[:i + 1])] for i, host in enumerate(lab.hosts)],
+            lambda line: line == "complete\n")
+        yield rows.Row(f"{what}; libtorrent", "s", all_s, torrent_s, torrent_s / all_s, ">= 0")
+
+        with openssh.Servers(lab, [SENDER]) as servers:
+            begin = time.monotonic()
+            for host in lab.hosts[1:]:
+                lab.on(host, "scp", "-q", "-O", "-F", servers.client_config, "-c", CIPHER, f"{SENDER}:{path}", "/dev/null")
+            scp_s = time.monotonic() - begin
+        yield rows.Row(f"{what}; scp to each in turn", "s", all_s, scp_s, scp_s / all_s, ">= 6")
+
+
+def measure_simulated(build_dir, rounds):
+    for n_hosts in (64, 1000):
+        runs = [map(float, subprocess.run([os.path.join(build_dir, "tests", "sim", "swarm"), str(n_hosts), str(seed)],
+                                          stdout=subprocess.PIPE, check=False).stdout.split()) for seed in range(rounds)]
+        claims = (("99 of 100 done", "<= 1.3"), ("all done", "<= 1.5"), ("sent by the origin", "<= 2"))
+        for (what, reach), values in zip(claims, zip(*runs), strict=True):
+            yield rows.Row(f"simulated, {n_hosts} hosts: {what}", "× one", max(values), None, None, reach, values)
+
+
+def ensure_references(may_install):
+    openssh.ensure(may_install)
+    packages = ["rsync", "iperf3", "python3-libtorrent"]
+    if subprocess.run(["dpkg", "--status", *packages], capture_output=True, check=False).returncode == 0:
         return
     if not may_install:
-        sys.exit("there is no rsync to measure against; --install installs it")
-    subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", "rsync"], check=True,
+        sys.exit(f"this measures against {', '.join(packages)}; --install installs them")
+    subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *packages], check=True,
                    stdout=sys.stderr, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
 
 def main():
+    parts = {"pair": measure_pair, "swarm": measure_swarm, "simulated": measure_simulated, "memory": measure_memory}
     parser = rows.parser(__doc__)
-    parser.add_argument("--install", action="store_true",
-                        help="install rsync and OpenSSH's server where they are missing")
+    parser.add_argument("--install", action="store_true", help="install what is measured against where it is missing")
+    parser.add_argument("--only", choices=parts, help="one part of the table")
     options = parser.parse_args()
-    openssh.ensure(options.install)
-    ensure_rsync(options.install)
-    build_dir = os.path.abspath(options.build_dir)
-    table = []
-    with lab_grid.Lab(build_dir, 2) as lab, openssh.Servers(lab, [SENDER]) as servers:
-        large = Folder(lab, servers, build_dir, "large", [LARGE_MIB << 20])
-        with large.served():
-            table.append(compare(large, options.rounds, f"a file of {LARGE_MIB} MiB", large.scp, large.rsync))
-        small = Folder(lab, servers, build_dir, "small", [SMALL_BYTES] * N_SMALL)
-        with small.served():
-            table.append(compare(small, options.rounds, f"{N_SMALL} files of 4 KiB", small.rsync))
-    for end, runs in (("sender", [large.sender_mib]), ("receiver", large.receiver_mib)):
-        table.append(rows.Row(f"memory of the {end} while {LARGE_MIB} MiB move", "MiB", max(runs), None, None,
-                              "<= 40", runs))
+    ensure_references(options.install)
+    table = [row for name, measure in parts.items() if options.only in (None, name)
+             for row in measure(os.path.abspath(options.build_dir), options.rounds)]
     return rows.finish(table, options.json)
 
 

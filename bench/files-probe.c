@@ -146,7 +146,7 @@ main (int argc, char **argv)
   check (is_server || (argc == 6 && strcmp (argv[1], "fetch") == 0), NULL);
   g_autoptr (InfStore) store = inf_store_new (argv[is_server ? 3 : 5], &error);
   check (store != NULL, error);
-  g_autoptr (InfFiles) files = inf_files_new (links, store);
+  g_autoptr (InfFiles) files = inf_files_new (links, store, NULL);
   inf_links_set_authorize (links, authorize, NULL, NULL);
   if (is_server)
     {

@@ -2,11 +2,14 @@
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
+#include "cli/inf-progress.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
 #include "common/inf-json.h"
+
+#define SHARING_POLL_US (200 * 1000)
 
 static char *opt_name;
 static char *opt_to;
@@ -30,6 +33,7 @@ static const InfColumn transfer_columns[] = {
   { "size", "SIZE", INF_CELL_SIZE },
   { "from", "FROM", INF_CELL_TEXT },
   { "message", "WHY", INF_CELL_TEXT },
+  { "rate", "A SECOND", INF_CELL_SIZE, .is_extra = TRUE },
   { "to", "TO", INF_CELL_TEXT, .is_extra = TRUE },
   { "began-unix", "BEGAN", INF_CELL_TIME, .is_extra = TRUE },
   { "ended-unix", "ENDED", INF_CELL_TIME, .is_extra = TRUE },
@@ -76,6 +80,19 @@ open_files (InfClient **ret_client, GError **error)
 {
   *ret_client = inf_client_connect (error);
   return *ret_client ? inf_client_get_files (*ret_client, error) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the absolute path, if D-Bus can carry it */
+static char *
+make_path (const char *argument, GError **error)
+{
+  g_autofree char *path = g_canonicalize_filename (argument, NULL);
+  g_autofree char *shown = g_filename_display_name (path);
+
+  if (g_utf8_validate (path, -1, NULL))
+    return g_steal_pointer (&path);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the path %s is not UTF-8; rename it", shown);
+  return NULL;
 }
 
 static int
@@ -163,12 +180,11 @@ run_add (char **arguments, GError **error)
 static int
 report_transfer (GVariant *transfer, int number, GError **error)
 {
-  const char *state = "", *message = "", *sha256 = "", *name = "";
+  const char *state = "", *message = "", *to = "";
 
   g_variant_lookup (transfer, "state", "&s", &state);
   g_variant_lookup (transfer, "message", "&s", &message);
-  g_variant_lookup (transfer, "sha256", "&s", &sha256);
-  g_variant_lookup (transfer, "name", "&s", &name);
+  g_variant_lookup (transfer, "to", "&s", &to);
   if (inf_list_options.is_json)
     {
       g_autofree char *json = inf_json_from_variant (transfer);
@@ -177,7 +193,7 @@ report_transfer (GVariant *transfer, int number, GError **error)
   if (g_str_equal (state, "done"))
     {
       if (!inf_list_options.is_quiet)
-        inf_terminal_message ("“%s” is here.", *name ? name : sha256);
+        inf_terminal_message ("Saved as %s.", to);
       return INF_EXIT_SUCCESS;
     }
   if (number)
@@ -190,7 +206,7 @@ report_transfer (GVariant *transfer, int number, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  g_autofree char *to = opt_to ? g_canonicalize_filename (opt_to, NULL) : g_strdup ("");
+  g_autofree char *to = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
   g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) transfer = NULL;
   g_autofree char *id = NULL;
@@ -203,6 +219,158 @@ run_get (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   transfer = inf_transfer_watch (client, files, id, !inf_list_options.is_quiet, &number, error);
   return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
+}
+
+static int
+run_accept (char **arguments, GError **error)
+{
+  g_autofree char *to = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
+  g_autoptr (InfClient) client = NULL;
+  InfDBusFiles1 *files = open_files (&client, error);
+  int number;
+
+  if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autoptr (GVariant) transfer
+      = inf_transfer_watch (client, files, arguments[0], TRUE, &number, error);
+  return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
+}
+
+static int
+run_send (char **arguments, GError **error)
+{
+  g_autofree char *path = make_path (arguments[0], error);
+  g_autoptr (InfClient) client = NULL;
+  InfDBusFiles1 *files = path ? open_files (&client, error) : NULL;
+
+  if (!files)
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Asking %s, where “infinity files transfers” lists the offer and “infinity "
+                        "files accept ID” takes it…",
+                        arguments[1]);
+  g_autoptr (GVariant) answer
+      = inf_copy_call (client, files, "Send",
+                       g_variant_new ("(sss)", path, arguments[1], INF_COPY_ID), FALSE, error);
+  if (!answer)
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("%s has “%s”.", arguments[1], arguments[0]);
+  return INF_EXIT_SUCCESS;
+}
+
+static gboolean
+set_shared (InfDBusFiles1 *files, char **arguments, gboolean is_shared, GError **error)
+{
+  for (guint i = 0; arguments[i]; i++)
+    {
+      g_autofree char *path = make_path (arguments[i], error);
+      if (!path || !inf_dbus_files1_call_set_shared_sync (files, path, is_shared, NULL, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): what is still to be done about the shared folders */
+static char *
+describe_hashing (GVariant *sharing)
+{
+  gboolean is_busy = FALSE;
+  guint64 left_bytes = 0;
+
+  g_variant_lookup (sharing, "busy", "b", &is_busy);
+  g_variant_lookup (sharing, "to-hash", "t", &left_bytes);
+  g_autofree char *left = inf_quantity_format_size (left_bytes);
+  return is_busy ? g_strconcat (left, " still to be read", NULL) : NULL;
+}
+
+static gboolean
+await_hashing (InfDBusFiles1 *files, GError **error)
+{
+  g_autoptr (InfProgress) progress = inf_progress_new ();
+
+  for (;; g_usleep (SHARING_POLL_US))
+    {
+      g_autoptr (GVariant) sharing = NULL;
+      if (!inf_dbus_files1_call_get_sharing_sync (files, &sharing, NULL, error))
+        return FALSE;
+      g_autofree char *text = describe_hashing (sharing);
+      if (!text)
+        return TRUE;
+      g_autoptr (GVariant) shown = g_variant_ref_sink (
+          g_variant_new_parsed ("{'state': <'hashing'>, 'progress-text': <%s>}", text));
+      inf_progress_update (progress, shown);
+      inf_progress_show (progress);
+    }
+}
+
+static int
+run_share (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  InfDBusFiles1 *files = open_files (&client, error);
+  g_autoptr (GVariant) sharing = NULL;
+  g_autofree const char **paths = NULL;
+  guint32 n_files = 0, n_left_out = 0;
+
+  if (!files || !set_shared (files, arguments, TRUE, error)
+      || (arguments[0] && !await_hashing (files, error))
+      || !inf_dbus_files1_call_get_sharing_sync (files, &sharing, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_variant_lookup (sharing, "files", "u", &n_files);
+  g_variant_lookup (sharing, "left-out", "u", &n_left_out);
+  if (!g_variant_lookup (sharing, "paths", "^a&s", &paths) || !paths[0])
+    {
+      inf_terminal_message ("No folder is shared; “infinity files share FOLDER” shares one.");
+      return INF_EXIT_SUCCESS;
+    }
+  for (guint i = 0; paths[i]; i++)
+    {
+      g_autofree char *line = g_strconcat (paths[i], "\n", NULL);
+      inf_terminal_print (line);
+    }
+  g_autofree char *hashing = describe_hashing (sharing);
+  inf_terminal_message ("Every member can find %u %s there%s%s.", n_files,
+                        n_files == 1 ? "file" : "files", hashing ? "; " : "",
+                        hashing ? hashing : "");
+  if (n_left_out > 0)
+    inf_terminal_message (
+        "Left out: %u (unreadable, a name that can't be shown, or beyond 100,000).", n_left_out);
+  return INF_EXIT_SUCCESS;
+}
+
+static int
+run_unshare (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  InfDBusFiles1 *files = open_files (&client, error);
+
+  return files && set_shared (files, arguments, FALSE, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+}
+
+static int
+run_check (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  InfDBusFiles1 *files = open_files (&client, error);
+  g_autoptr (GVariant) answer = NULL;
+  g_auto (GStrv) damaged = NULL;
+  guint32 n_files;
+
+  if (!files
+      || !(answer = inf_copy_call (client, files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE,
+                                   error)))
+    return INF_EXIT_FAILURE;
+  g_variant_get (answer, "(u^as)", &n_files, &damaged);
+  if (!damaged[0])
+    {
+      inf_terminal_message ("%u checked, none damaged.", n_files);
+      return INF_EXIT_SUCCESS;
+    }
+  g_autofree char *names = g_strjoinv (", ", damaged);
+  g_set_error (
+      error, INF_ERROR, INF_ERROR_CORRUPT,
+      "damaged, and shared no longer: %s; “infinity files get” fetches what others have too",
+      names);
+  return INF_EXIT_FAILURE;
 }
 
 static int
@@ -251,11 +419,18 @@ run_remove (char **arguments, GError **error)
 
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
-  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Save it there too; never over a file", "FILE" },
+  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
+    "Where to save it (default: here); never over a file", "PATH" },
   { "name", 0, 0, G_OPTION_ARG_STRING, &opt_name,
     "What to call it (default: what the peer that has it does)", "NAME" },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Say nothing", NULL },
   INF_JSON_ENTRY,
+  G_OPTION_ENTRY_NULL,
+};
+
+static const GOptionEntry accept_options[] = {
+  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
+    "Where to save it (default: here); never over a file", "PATH" },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -276,6 +451,22 @@ const InfCommand inf_commands_files[] = {
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_add },
+  { .name = "files share",
+    .arguments = "[FOLDER|FILE…]",
+    .summary = "Share folders or files where they lie, without copies; or list those",
+    .details = "New and changed files are noticed. Hidden files and links are left out. After "
+               "Ctrl+C the hashing goes on.",
+    .max_arguments = INF_ANY_NUMBER,
+    .run = run_share },
+  { .name = "files unshare",
+    .arguments = "FOLDER|FILE…",
+    .summary = "Share them no longer; they stay where they are",
+    .min_arguments = 1,
+    .max_arguments = INF_ANY_NUMBER,
+    .run = run_unshare },
+  { .name = "files check",
+    .summary = "Hash all shared files again, and stop sharing what is damaged",
+    .run = run_check },
   { .name = "files search",
     .arguments = "HASH|NAME…",
     .summary = "Find files that anybody in the grid shares, and who has them",
@@ -286,19 +477,20 @@ const InfCommand inf_commands_files[] = {
     .run = run_search },
   { .name = "files get",
     .arguments = "HASH|NAME",
-    .summary = "Fetch a file from whoever shares it",
-    .details = "It is shared here from then on. Ctrl+C cancels the transfer.",
+    .summary = "Fetch a file from whoever shares it, into this folder",
+    .details = "It is shared here from then on. Ctrl+C stops the transfer; the same command goes "
+               "on with it.",
     .options = get_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_get },
   { .name = "files transfers",
-    .summary = "List the files that are being fetched, and those that were",
+    .summary = "List the files that are offered or being fetched, and those that were",
     .options = list_options,
     .run = run_transfers },
   { .name = "files cancel",
     .arguments = "TRANSFER",
-    .summary = "Give up a transfer, by its id",
+    .summary = "Give up a transfer or decline an offer, by its id",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_cancel },
@@ -317,5 +509,20 @@ const InfCommand inf_commands_files[] = {
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_FILES,
     .run = run_remove },
+  { .name = "files accept",
+    .arguments = "TRANSFER",
+    .summary = "Take a file that somebody sends, into this folder",
+    .options = accept_options,
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .run = run_accept },
+  { .name = "send",
+    .arguments = "FILE PEER",
+    .summary = "Send a file to one member, who is asked first",
+    .details = "Waits until it has arrived or is declined. Nobody else can fetch it. Ctrl+C "
+               "withdraws the offer.",
+    .min_arguments = 2,
+    .max_arguments = 2,
+    .run = run_send },
   { NULL },
 };

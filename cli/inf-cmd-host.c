@@ -16,6 +16,9 @@ static char *opt_max_time;
 static char *opt_grace;
 static char *opt_offers;
 static char *opt_disk;
+static char *opt_upload;
+static char *opt_download;
+static char *opt_monthly;
 static char *opt_hours;
 static int opt_idle_minutes = -1;
 static char *opt_mains_only;
@@ -188,11 +191,17 @@ read_policy (GVariantDict *policy, GError **error)
         return FALSE;
       g_variant_dict_insert (policy, "grace-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
     }
-  if (opt_disk)
+  const char *const sizes[][2] = { { "disk-bytes", opt_disk },
+                                   { "upload-rate", opt_upload },
+                                   { "download-rate", opt_download },
+                                   { "monthly-bytes", opt_monthly } };
+  for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
     {
-      if (!inf_quantity_parse_size (opt_disk, &number, error))
+      if (!sizes[i][1])
+        continue;
+      if (!inf_quantity_parse_size (sizes[i][1], &number, error))
         return FALSE;
-      g_variant_dict_insert (policy, "disk-bytes", "t", number);
+      g_variant_dict_insert (policy, sizes[i][0], "t", number);
     }
   if (opt_offers)
     g_variant_dict_insert (policy, "offers", "s", opt_offers);
@@ -309,6 +318,24 @@ format_limit (GVariant *row, const char *key)
 }
 
 static char *
+format_upload (GVariant *row)
+{
+  return format_limit (row, "upload-rate");
+}
+
+static char *
+format_download (GVariant *row)
+{
+  return format_limit (row, "download-rate");
+}
+
+static char *
+format_monthly (GVariant *row)
+{
+  return format_limit (row, "monthly-bytes");
+}
+
+static char *
 format_disk (GVariant *row)
 {
   return format_limit (row, "disk-bytes");
@@ -379,6 +406,9 @@ static const InfColumn policy_columns[] = {
   { "grace-seconds", "Seconds of grace", INF_CELL_NUMBER },
   { "offers", "Installed programs", INF_CELL_TEXT, .format = format_offers },
   { "disk-bytes", "Disk", INF_CELL_SIZE, .format = format_disk },
+  { "upload-rate", "Upload a second", INF_CELL_SIZE, .format = format_upload },
+  { "download-rate", "Download a second", INF_CELL_SIZE, .format = format_download },
+  { "monthly-bytes", "Files a month", INF_CELL_SIZE, .format = format_monthly },
   { "hours", "Hours", INF_CELL_TEXT, .format = format_hours },
   { "idle-minutes", "Idle minutes", INF_CELL_NUMBER, .format = format_idle },
   { "mains-only", "Only on mains power", INF_CELL_YES_NO },
@@ -526,6 +556,11 @@ static const GOptionEntry set_options[] = {
   { "offers", 0, 0, G_OPTION_ARG_STRING, &opt_offers,
     "Installed programs that jobs may name, separated by commas; “” for none", "PROGRAMS" },
   { "disk", 0, 0, G_OPTION_ARG_STRING, &opt_disk, "What all jobs may write; 0: no limit", "SIZE" },
+  { "upload", 0, 0, G_OPTION_ARG_STRING, &opt_upload, "Files sent a second; 0: no limit", "SIZE" },
+  { "download", 0, 0, G_OPTION_ARG_STRING, &opt_download, "Files fetched a second; 0: no limit",
+    "SIZE" },
+  { "monthly", 0, 0, G_OPTION_ARG_STRING, &opt_monthly,
+    "Files sent and fetched a month; 0: no limit", "SIZE" },
   { "hours", 0, 0, G_OPTION_ARG_STRING, &opt_hours,
     "When: “mon-fri 18:00-8:00, sat sun”, or “always”", "HOURS" },
   { "idle-minutes", 0, 0, G_OPTION_ARG_INT, &opt_idle_minutes,

@@ -35,19 +35,32 @@ describe_progress (GVariant *transfer)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const char *state = "", *from = "";
-  guint64 size_bytes = 0, got_bytes = 0;
-  g_autofree char *text = NULL;
+  guint64 size_bytes = 0, got_bytes = 0, rate = 0;
+  guint32 n_sources = 0;
 
   g_variant_lookup (transfer, "state", "&s", &state);
   g_variant_lookup (transfer, "from", "&s", &from);
   g_variant_lookup (transfer, "size", "t", &size_bytes);
   g_variant_lookup (transfer, "got", "t", &got_bytes);
+  g_variant_lookup (transfer, "rate", "t", &rate);
+  g_variant_lookup (transfer, "sources", "u", &n_sources);
   g_variant_dict_insert (&dict, "state", "s", state);
   if (*from)
     {
       g_autofree char *size = inf_quantity_format_size (size_bytes);
-      text = g_strdup_printf ("%s from %s", size, from);
-      g_variant_dict_insert (&dict, "progress-text", "s", text);
+      g_autoptr (GString) text = g_string_new (NULL);
+
+      g_string_printf (text, "%s from %s", size, from);
+      if (n_sources > 1)
+        g_string_append_printf (text, " and %u more", n_sources - 1);
+      if (rate > 0 && got_bytes < size_bytes)
+        {
+          guint64 left_s = MIN ((size_bytes - got_bytes) / rate + 1, G_MAXINT32);
+          g_autofree char *pace = inf_quantity_format_size (rate);
+          g_autofree char *left = inf_quantity_format_duration ((gint64)left_s * G_USEC_PER_SEC);
+          g_string_append_printf (text, ", %s/s, %s left", pace, left);
+        }
+      g_variant_dict_insert (&dict, "progress-text", "s", text->str);
     }
   if (size_bytes > 0)
     g_variant_dict_insert (&dict, "progress", "d", (double)got_bytes / (double)size_bytes);

@@ -1,11 +1,18 @@
 #include "common/inf-sha256.h"
 
+/* OpenSSL uses the processor's SHA instructions; GLib and libsodium do not. Its EVP hides the state
+ * between two blocks, so this takes the older calls, which run the same code. */
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/evp.h>
+#include <openssl/sha.h>
+#include <string.h>
 
-/* OpenSSL's EVP uses the processor's SHA instructions; GLib's and libsodium's do not. */
 struct _InfSha256
 {
-  EVP_MD_CTX *context;
+  SHA256_CTX context;
+  GByteArray *states; /* NULL unless they are recorded */
+  gsize step_bytes;
+  gsize step_left_bytes;
 };
 
 InfSha256 *
@@ -13,15 +20,77 @@ inf_sha256_new (void)
 {
   InfSha256 *hash = g_new0 (InfSha256, 1);
 
-  hash->context = EVP_MD_CTX_new ();
-  EVP_DigestInit_ex (hash->context, EVP_sha256 (), NULL);
+  SHA256_Init (&hash->context);
   return hash;
+}
+
+/**
+ * inf_sha256_new_recording:
+ * @step_bytes: a multiple of 64
+ * @states: (transfer none): gets the state after each step that more bytes follow, then the digest
+ */
+InfSha256 *
+inf_sha256_new_recording (gsize step_bytes, GByteArray *states)
+{
+  InfSha256 *hash = inf_sha256_new ();
+
+  hash->states = states;
+  hash->step_bytes = hash->step_left_bytes = step_bytes;
+  return hash;
+}
+
+/**
+ * inf_sha256_new_resumed:
+ * @state: what inf_sha256_get_state() gave
+ * @offset_bytes: how much had been hashed by then; a multiple of 64
+ */
+InfSha256 *
+inf_sha256_new_resumed (const guint8 state[INF_SHA256_SIZE_BYTES], guint64 offset_bytes)
+{
+  InfSha256 *hash = inf_sha256_new ();
+
+  memcpy (hash->context.h, state, INF_SHA256_SIZE_BYTES);
+  for (guint i = 0; i < G_N_ELEMENTS (hash->context.h); i++)
+    hash->context.h[i] = GUINT32_FROM_BE (hash->context.h[i]);
+  hash->context.Nl = (guint32)(offset_bytes << 3);
+  hash->context.Nh = (guint32)(offset_bytes >> 29);
+  return hash;
+}
+
+/**
+ * inf_sha256_get_state:
+ * @hash: a hash of a multiple of 64 bytes so far
+ * @ret_state: (out): its intermediate hash value (FIPS 180-4, section 6.2.2), big-endian
+ */
+void
+inf_sha256_get_state (const InfSha256 *hash, guint8 ret_state[INF_SHA256_SIZE_BYTES])
+{
+  guint32 words[G_N_ELEMENTS (hash->context.h)];
+
+  for (guint i = 0; i < G_N_ELEMENTS (words); i++)
+    words[i] = GUINT32_TO_BE (hash->context.h[i]);
+  memcpy (ret_state, words, sizeof words);
 }
 
 void
 inf_sha256_update (InfSha256 *hash, const void *data, gsize size_bytes)
 {
-  EVP_DigestUpdate (hash->context, data, size_bytes);
+  const guint8 *next = data;
+
+  while (hash->states && size_bytes > hash->step_left_bytes)
+    {
+      guint8 state[INF_SHA256_SIZE_BYTES];
+
+      SHA256_Update (&hash->context, next, hash->step_left_bytes);
+      inf_sha256_get_state (hash, state);
+      g_byte_array_append (hash->states, state, sizeof state);
+      next += hash->step_left_bytes;
+      size_bytes -= hash->step_left_bytes;
+      hash->step_left_bytes = hash->step_bytes;
+    }
+  SHA256_Update (&hash->context, next, size_bytes);
+  if (hash->states)
+    hash->step_left_bytes -= size_bytes;
 }
 
 /**
@@ -32,15 +101,14 @@ inf_sha256_update (InfSha256 *hash, const void *data, gsize size_bytes)
 void
 inf_sha256_finish (InfSha256 *hash, guint8 ret_digest[INF_SHA256_SIZE_BYTES])
 {
-  EVP_DigestFinal_ex (hash->context, ret_digest, NULL);
+  SHA256_Final (ret_digest, &hash->context);
+  if (hash->states)
+    g_byte_array_append (hash->states, ret_digest, INF_SHA256_SIZE_BYTES);
 }
 
 void
 inf_sha256_free (InfSha256 *hash)
 {
-  if (!hash)
-    return;
-  EVP_MD_CTX_free (hash->context);
   g_free (hash);
 }
 

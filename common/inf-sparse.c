@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #define BUFFER_SIZE_BYTES (1 << 20)
@@ -32,6 +33,18 @@ inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole
   hole = *ret_is_hole ? data : lseek (fd, (off_t)offset, SEEK_HOLE);
   *ret_end = (guint64)(hole > (off_t)offset ? hole : end);
   return TRUE;
+}
+
+/* Returns: how many bytes of a regular file are no holes; its position changes */
+guint64
+inf_sparse_count_data (int fd)
+{
+  guint64 offset = 0, end, data_bytes = 0;
+  gboolean is_hole;
+
+  for (; inf_sparse_next (fd, offset, &end, &is_hole); offset = end)
+    data_bytes += is_hole ? 0 : end - offset;
+  return data_bytes;
 }
 
 void
@@ -70,6 +83,29 @@ write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **er
       n_bytes -= (gsize)n;
     }
   return TRUE;
+}
+
+/**
+ * inf_sparse_write:
+ * @fd: a regular file that has nothing but zeros where this goes
+ * @data: (array length=n_bytes): what it is to have at @offset; pages of zeros stay holes
+ * @error: #INF_ERROR_TOO_LARGE for a full disk, #INF_ERROR_FAILED
+ */
+gboolean
+inf_sparse_write (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **error)
+{
+  static const guint8 empty_page[4096];
+  gsize begin = 0;
+
+  for (gsize i = 0; i + sizeof empty_page <= n_bytes; i += sizeof empty_page)
+    {
+      if (memcmp (data + i, empty_page, sizeof empty_page) != 0)
+        continue;
+      if (!write_at (fd, data + begin, i - begin, offset + begin, error))
+        return FALSE;
+      begin = i + sizeof empty_page;
+    }
+  return write_at (fd, data + begin, n_bytes - begin, offset + begin, error);
 }
 
 /* The kernel moves what nobody has to see; some file systems then store it once. Returns -1 where
@@ -119,8 +155,26 @@ gboolean
 inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
                  guint8 ret_sha256[INF_SHA256_SIZE_BYTES], guint64 *ret_size_bytes, GError **error)
 {
-  g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
   g_autoptr (InfSha256) hash = ret_sha256 ? inf_sha256_new () : NULL;
+
+  if (!inf_sparse_copy_hashing (from_fd, to_fd, max_bytes, copy, hash, ret_size_bytes, error))
+    return FALSE;
+  if (hash)
+    inf_sha256_finish (hash, ret_sha256);
+  return TRUE;
+}
+
+/**
+ * inf_sparse_copy_hashing:
+ * @hash: (nullable): gets what is copied, and is the caller's to finish
+ *
+ * Otherwise as inf_sparse_copy().
+ */
+gboolean
+inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy, InfSha256 *hash,
+                         guint64 *ret_size_bytes, GError **error)
+{
+  g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
   guint64 offset = 0, end;
   gboolean is_hole;
 
@@ -140,8 +194,6 @@ inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
       }
   if (to_fd >= 0 && ftruncate (to_fd, (off_t)offset) != 0)
     return fail (error, "write");
-  if (hash)
-    inf_sha256_finish (hash, ret_sha256);
   if (ret_size_bytes)
     *ret_size_bytes = offset;
   return TRUE;

@@ -6,8 +6,12 @@ void
 inf_node_init_files (InfNode *node)
 {
   g_autofree char *path = g_build_filename (node->state_dir, "files", NULL);
+  g_autofree char *traffic_path = g_build_filename (node->state_dir, "traffic", NULL);
 
+  node->traffic = inf_traffic_new (traffic_path);
+  node->folders = inf_shared_folders_new (node->state_dir, node->store);
   node->shelf = inf_shelf_new (path, node->store);
+  inf_shared_folders_start (node->folders, node->shelf);
   node->transfers = inf_transfers_new (node->store, node->shelf);
   node->copies = inf_copies_new ();
 }
@@ -17,6 +21,10 @@ inf_node_clear_files (InfNode *node)
 {
   g_clear_object (&node->transfers);
   g_clear_object (&node->copies);
+  if (node->traffic)
+    inf_traffic_save (node->traffic);
+  g_clear_pointer (&node->traffic, inf_traffic_unref);
+  g_clear_pointer (&node->folders, inf_shared_folders_free);
   g_clear_pointer (&node->shelf, inf_shelf_free);
 }
 
@@ -30,6 +38,12 @@ InfShelf *
 inf_node_get_shelf (InfNode *node)
 {
   return node->shelf;
+}
+
+InfSharedFolders *
+inf_node_get_folders (InfNode *node)
+{
+  return node->folders;
 }
 
 InfTransfers *

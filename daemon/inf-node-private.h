@@ -24,6 +24,8 @@ struct _InfNode
   InfLedger *ledger;         /* of the grid */
   InfJobStore *job_store;
   InfTaskCatalogue *tasks;
+  InfSharedFolders *folders;
+  InfTraffic *traffic;
   InfShelf *shelf; /* what its owner keeps in the store */
   InfTransfers *transfers;
   InfCopies *copies; /* what clients have copied */

@@ -12,6 +12,14 @@ jobs_ticks (gpointer user_data)
   return inf_resources_get_jobs_ticks (self->resources);
 }
 
+static guint64
+get_month_bytes (gpointer user_data)
+{
+  InfNode *self = user_data;
+
+  return inf_traffic_get_month_bytes (self->traffic);
+}
+
 static gboolean
 pause_stops (InfNode *self, InfOwnerReason reason)
 {
@@ -52,7 +60,8 @@ on_verdict_changed (gpointer user_data)
 void
 inf_node_init_sharing (InfNode *self)
 {
-  const InfOwnerFuncs funcs = { .changed = on_verdict_changed, .jobs_ticks = jobs_ticks };
+  const InfOwnerFuncs funcs
+      = { .changed = on_verdict_changed, .jobs_ticks = jobs_ticks, .month_bytes = get_month_bytes };
 
   self->owner = inf_owner_new (&funcs, self);
   self->inhibitor = inf_suspend_inhibitor_new ();

@@ -265,6 +265,7 @@ inf_node_open_session (InfNode *self, GError **error)
     .job_store = self->job_store,
     .outcomes = self->outcomes,
     .shelf = self->shelf,
+    .traffic = self->traffic,
     .transfers = self->transfers,
     .requests = self->requests,
     .resources = self->resources,
@@ -370,6 +371,7 @@ inf_node_start (InfNode *node, GError **error)
   probe (node);
   inf_resources_start (node->resources);
   inf_node_watch_absence (node);
+  inf_traffic_set_limits (node->traffic, &node->settings.rules.traffic);
   inf_owner_set_rules (node->owner, &node->settings.rules);
   if (!inf_identity_get_keypair (node->identity))
     g_message ("%s", inf_identity_get_state (node->identity) == INF_IDENTITY_UNREGISTERED
@@ -493,6 +495,7 @@ inf_node_set_settings (InfNode *node, const InfSettings *settings, GError **erro
   if (!inf_settings_save (settings, node->state_dir, error))
     return FALSE;
   node->settings = *settings;
+  inf_traffic_set_limits (node->traffic, &settings->rules.traffic);
   inf_owner_set_rules (node->owner, &settings->rules);
   inf_node_apply_limits (node);
   if (node->session)

@@ -7,6 +7,7 @@
 #include "daemon/inf-settings.h"
 #include "daemon/owner/inf-requests.h"
 #include "daemon/usage/inf-resources.h"
+#include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfers.h"
 #include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat.h"
@@ -87,6 +88,7 @@ InfJobContext *inf_node_get_context (InfNode *node);
 InfResults *inf_node_get_results (InfNode *node);
 const InfTaskCatalogue *inf_node_get_tasks (InfNode *node);
 InfStore *inf_node_get_store (InfNode *node);
+InfSharedFolders *inf_node_get_folders (InfNode *node);
 InfShelf *inf_node_get_shelf (InfNode *node);
 InfTransfers *inf_node_get_transfers (InfNode *node);
 InfCopies *inf_node_get_copies (InfNode *node);

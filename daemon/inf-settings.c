@@ -10,6 +10,7 @@
 #define DEFAULT_WEB_PORT 7849
 /* A credit buys a thousand node-seconds: the welcome grant of 1000 credits is eleven node-days. */
 #define DEFAULT_PRICE_UCREDITS 1000
+#define MIN_RATE_BYTES_S 1024
 #define MAX_SLOTS 1024
 #define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
 
@@ -299,6 +300,12 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
                                      INF_HOST_POLICY_MAX_NOTICE_S, &local_error);
   read.grace_s = MAX (read.grace_s, INF_HOST_POLICY_MIN_NOTICE_S);
   read.hosting = read_boolean (file, "host", "hosting", read.hosting, &local_error);
+  read.rules.traffic.up_bytes_s
+      = read_number (file, "host", "upload-rate", 0, G_MAXINT64, &local_error);
+  read.rules.traffic.down_bytes_s
+      = read_number (file, "host", "download-rate", 0, G_MAXINT64, &local_error);
+  read.rules.traffic.month_bytes
+      = read_number (file, "host", "monthly-bytes", 0, G_MAXINT64, &local_error);
   read.disk_bytes = read_number (file, "host", "disk-bytes", 0, G_MAXINT64, &local_error);
   read.inhibits_suspend = read_boolean (file, "host", "inhibit-suspend", FALSE, &local_error);
   read_supernode (file, &read, &local_error);
@@ -327,6 +334,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
 gboolean
 inf_settings_check (const InfSettings *settings, GError **error)
 {
+  const InfTrafficLimits *traffic = &settings->rules.traffic;
+
   if (settings->slots > MAX_SLOTS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "at most %u slots", MAX_SLOTS);
   else if (settings->grace_s < INF_HOST_POLICY_MIN_NOTICE_S
@@ -338,8 +347,13 @@ inf_settings_check (const InfSettings *settings, GError **error)
                  MAX_PRICE_UCREDITS);
   else if (settings->memory_bytes > G_MAXINT64 || settings->max_lease_s > G_MAXINT32
            || settings->disk_bytes > G_MAXINT64 || settings->internet.rate_bytes_s > G_MAXINT64
-           || settings->internet.volume_bytes > G_MAXINT64)
+           || settings->internet.volume_bytes > G_MAXINT64
+           || (traffic->up_bytes_s | traffic->down_bytes_s | traffic->month_bytes) > G_MAXINT64)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "that number is too large");
+  else if ((traffic->up_bytes_s > 0 && traffic->up_bytes_s < MIN_RATE_BYTES_S)
+           || (traffic->down_bytes_s > 0 && traffic->down_bytes_s < MIN_RATE_BYTES_S))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "a rate is at least 1K a second, or 0 for no limit");
   else if (strchr (settings->internet.inside, '*'))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                          "in this machine's own networks jobs may reach single names, without *");
@@ -398,6 +412,9 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
   g_key_file_set_uint64 (file, "host", "max-seconds", settings->max_lease_s);
   g_key_file_set_uint64 (file, "host", "grace-seconds", settings->grace_s);
   g_key_file_set_string (file, "host", "offers", settings->offers);
+  g_key_file_set_uint64 (file, "host", "upload-rate", settings->rules.traffic.up_bytes_s);
+  g_key_file_set_uint64 (file, "host", "download-rate", settings->rules.traffic.down_bytes_s);
+  g_key_file_set_uint64 (file, "host", "monthly-bytes", settings->rules.traffic.month_bytes);
   g_key_file_set_uint64 (file, "host", "disk-bytes", settings->disk_bytes);
   g_key_file_set_boolean (file, "host", "inhibit-suspend", settings->inhibits_suspend);
   g_key_file_set_string (file, "web", "address", settings->web_address);

@@ -4,7 +4,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What a peer asks about a file, and what it answers: the first byte chooses. */
+/* What a peer asks about a file, and what it answers or offers: the first byte chooses. */
 
 static void
 try_find (GBytes *bytes)
@@ -21,7 +21,10 @@ static void
 try_found (GBytes *bytes)
 {
   InfFileFound found;
+  InfObjectId id;
 
+  if (inf_file_offer_decode (&id, &found, bytes, NULL))
+    g_assert_true (inf_file_name_is_safe (found.name));
   if (!inf_file_found_decode (&found, bytes, NULL))
     return;
   g_assert_true (!*found.name || inf_file_name_is_safe (found.name));

@@ -40,6 +40,8 @@ fuzz_targets = {
   'link-open': link_dep,
   'liveness': fuzz_grid_dep,
   'manifest': results_dep,
+  'chunk-message': files_dep,
+  'folder-index': files_dep,
   'object-stream': files_dep,
   'outside-address': grid_internet_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],

@@ -7,7 +7,8 @@
 #include <glib/gi18n.h>
 #include <math.h>
 
-#define GIB (1024.0 * 1024 * 1024)
+#define MIB (1024.0 * 1024)
+#define GIB (1024 * MIB)
 #define HOUR_S 3600
 #define QUARTER_MIN 15
 /* While a spin button runs, its last value is the one that was meant. */
@@ -36,6 +37,9 @@ struct _InfHostSharing
   GtkSpinButton *cores;
   GtkSpinButton *memory;
   GtkSpinButton *disk;
+  GtkSpinButton *upload;
+  GtkSpinButton *download;
+  GtkSpinButton *monthly;
   GtkSpinButton *longest;
   GtkSpinButton *grace;
   GtkSpinButton *price;
@@ -119,6 +123,12 @@ on_spun (GtkSpinButton *control, gpointer user_data)
     ask_for (self, "memory-bytes", g_variant_new_uint64 ((guint64)(value * GIB)));
   else if (control == self->disk)
     ask_for (self, "disk-bytes", g_variant_new_uint64 ((guint64)(value * GIB)));
+  else if (control == self->upload)
+    ask_for (self, "upload-rate", g_variant_new_uint64 ((guint64)(value * MIB)));
+  else if (control == self->download)
+    ask_for (self, "download-rate", g_variant_new_uint64 ((guint64)(value * MIB)));
+  else if (control == self->monthly)
+    ask_for (self, "monthly-bytes", g_variant_new_uint64 ((guint64)(value * GIB)));
   else if (control == self->longest)
     ask_for (self, "max-seconds", g_variant_new_uint32 ((guint32)(value * HOUR_S)));
   else if (control == self->grace)
@@ -275,24 +285,32 @@ show_number (GtkSpinButton *control, double value)
 }
 
 static void
+show_size (GtkSpinButton *control, GVariant *policy, const char *key, double unit_bytes)
+{
+  guint64 size_bytes = 0;
+
+  g_variant_lookup (policy, key, "t", &size_bytes);
+  show_number (control, (double)size_bytes / unit_bytes);
+}
+
+static void
 show_limits (InfHostSharing *self, GVariant *policy)
 {
   guint32 slots = 0;
   guint32 max_seconds = 0;
   guint32 grace_s = 0;
-  guint64 memory_bytes = 0;
-  guint64 disk_bytes = 0;
   guint64 price = 0;
 
   g_variant_lookup (policy, "slots", "u", &slots);
   g_variant_lookup (policy, "max-seconds", "u", &max_seconds);
   g_variant_lookup (policy, "grace-seconds", "u", &grace_s);
-  g_variant_lookup (policy, "memory-bytes", "t", &memory_bytes);
-  g_variant_lookup (policy, "disk-bytes", "t", &disk_bytes);
   g_variant_lookup (policy, "price", "t", &price);
   show_number (self->cores, slots);
-  show_number (self->memory, (double)memory_bytes / GIB);
-  show_number (self->disk, (double)disk_bytes / GIB);
+  show_size (self->memory, policy, "memory-bytes", GIB);
+  show_size (self->disk, policy, "disk-bytes", GIB);
+  show_size (self->upload, policy, "upload-rate", MIB);
+  show_size (self->download, policy, "download-rate", MIB);
+  show_size (self->monthly, policy, "monthly-bytes", GIB);
   show_number (self->longest, (double)max_seconds / HOUR_S);
   show_number (self->grace, grace_s);
   show_number (self->price, (double)price * HOUR_S / INF_UCREDITS_PER_CREDIT);
@@ -420,6 +438,9 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, cores);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, memory);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, disk);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, upload);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, download);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, monthly);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, longest);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, grace);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, price);
@@ -475,7 +496,8 @@ follow_controls (InfHostSharing *self)
 {
   GtkSwitch *switches[] = { self->hosting, self->awake, self->mains };
   GtkSpinButton *spins[]
-      = { self->cores, self->memory, self->disk, self->longest, self->grace, self->price };
+      = { self->cores,   self->memory,  self->disk,  self->upload, self->download,
+          self->monthly, self->longest, self->grace, self->price };
 
   for (guint i = 0; i < G_N_ELEMENTS (switches); i++)
     g_signal_connect (switches[i], "notify::active", G_CALLBACK (on_switched), self);

@@ -28,6 +28,8 @@ static const Sentence pauses[] = {
     N_ ("Sharing resumes when they have calmed down.") },
   { "lent-by-another", N_ ("Paused: somebody else shares this computer already"),
     N_ ("Sharing resumes when they have stopped.") },
+  { "traffic-used", N_ ("Paused: the traffic for this month is used up"),
+    N_ ("Sharing resumes next month, or when you allow more.") },
   { NULL, N_ ("Paused"), "" },
 };
 

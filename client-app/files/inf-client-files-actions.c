@@ -175,6 +175,41 @@ do_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 }
 
 static void
+on_accepted (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientFiles) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_files1_call_accept_finish (INF_DBUS_FILES1 (source), result, &error))
+    report (self, error);
+}
+
+static void
+on_folder_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
+{
+  g_autoptr (GFile) folder = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (chooser));
+  InfDBusFiles1 *files = inf_client_files_get_proxy (user_data);
+
+  if (response == GTK_RESPONSE_ACCEPT && folder && g_file_peek_path (folder) && files)
+    inf_dbus_files1_call_accept (files, g_object_get_data (G_OBJECT (chooser), "transfer"),
+                                 g_file_peek_path (folder), NULL, on_accepted,
+                                 g_object_ref (user_data));
+  g_object_unref (chooser);
+}
+
+static void
+do_accept (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  GtkFileChooserNative *chooser = make_chooser (user_data, _ ("Choose a Folder for the File"),
+                                                GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"),
+                                                G_CALLBACK (on_folder_chosen));
+
+  g_object_set_data_full (G_OBJECT (chooser), "transfer", g_variant_dup_string (parameter, NULL),
+                          g_free);
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
+}
+
+static void
 do_copy_hash (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   gdk_clipboard_set_text (gtk_widget_get_clipboard (user_data),
@@ -305,6 +340,7 @@ static const GActionEntry entries[] = {
   { "add", do_add },
   { "fetch", do_fetch },
   { "get", do_get, "s" },
+  { "accept", do_accept, "s" },
   { "cancel", do_cancel, "s" },
   { "copy-hash", do_copy_hash, "s" },
   { "save", do_save, "s" },

@@ -116,8 +116,9 @@ describe_rest (const InfTransferFacts *facts, gint64 now_unix_us)
 
   if (!facts->got_bytes || facts->got_bytes >= facts->size_bytes || span_us < MIN_SPAN_US)
     return NULL;
-  left_us
-      = (double)span_us * (double)(facts->size_bytes - facts->got_bytes) / (double)facts->got_bytes;
+  double rate = facts->rate ? (double)facts->rate
+                            : (double)facts->got_bytes * G_USEC_PER_SEC / (double)span_us;
+  left_us = (double)(facts->size_bytes - facts->got_bytes) * G_USEC_PER_SEC / rate;
   return inf_phrase_duration ((gint64)MIN (left_us, (double)365 * G_TIME_SPAN_DAY));
 }
 
@@ -166,6 +167,9 @@ inf_file_words_cancel (const InfTransferFacts *facts)
   if (g_str_equal (facts->state, "saving"))
     /* Translators: %s is a file's name */
     return g_strdup_printf (_ ("Cancel saving %s"), name);
+  if (g_str_equal (facts->state, "offered"))
+    /* Translators: %s is a file's name */
+    return g_strdup_printf (_ ("Decline %s"), name);
   /* Translators: %s is a file's name */
   return g_strdup_printf (_ ("Cancel fetching %s"), name);
 }
@@ -179,7 +183,19 @@ inf_file_words_transfer (const InfTransferFacts *facts, gint64 now_unix_us)
   if (g_str_equal (facts->state, "looking"))
     return g_strdup (_ ("Looking for a computer that has it…"));
   if (g_str_equal (facts->state, "fetching"))
-    return describe_fetching (facts, now_unix_us);
+    {
+      g_autofree char *so_far = describe_fetching (facts, now_unix_us);
+      g_autofree char *rate = inf_phrase_size (facts->rate);
+      if (facts->rate == 0)
+        return g_steal_pointer (&so_far);
+      /* Translators: how far a file is, bytes a second, how many computers send it */
+      return g_strdup_printf (
+          ngettext ("%s · %s/s, %u source", "%s · %s/s, %u sources", facts->n_sources), so_far,
+          rate, facts->n_sources);
+    }
+  if (g_str_equal (facts->state, "offered"))
+    /* Translators: a computer, the size of a file */
+    return g_strdup_printf (_ ("%s wants to send you %s"), facts->from, size);
   if (inf_file_words_is_active (facts))
     return describe_copying (facts, now_unix_us);
   if (g_str_equal (facts->state, "done"))

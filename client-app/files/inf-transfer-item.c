@@ -88,10 +88,12 @@ inf_transfer_item_update (InfTransferItem *self, GVariant *transfer)
   take_string (transfer, "from", &facts->from);
   take_string (transfer, "state", &facts->state);
   take_string (transfer, "message", &facts->message);
-  facts->size_bytes = facts->got_bytes = 0;
+  facts->size_bytes = facts->got_bytes = facts->rate = facts->n_sources = 0;
   facts->began_unix = facts->ended_unix = 0;
   g_variant_lookup (transfer, "size", "t", &facts->size_bytes);
   g_variant_lookup (transfer, "got", "t", &facts->got_bytes);
+  g_variant_lookup (transfer, "rate", "t", &facts->rate);
+  g_variant_lookup (transfer, "sources", "u", &facts->n_sources);
   g_variant_lookup (transfer, "began-unix", "x", &facts->began_unix);
   g_variant_lookup (transfer, "ended-unix", "x", &facts->ended_unix);
   g_signal_emit (self, signals[CHANGED], 0);

@@ -8,7 +8,7 @@
  * InfTransferRow:
  *
  * A file that is or was being fetched, or is being copied: how far it is, from whom, and Cancel
- * ("files.cancel" with its id).
+ * ("files.cancel" with its id); of an offer, Accept ("files.accept").
  */
 struct _InfTransferRow
 {
@@ -18,6 +18,7 @@ struct _InfTransferRow
   GtkLabel *name;
   GtkLabel *state;
   GtkProgressBar *bar;
+  GtkWidget *accept;
   GtkWidget *cancel;
 };
 
@@ -32,6 +33,7 @@ update (InfTransferRow *self)
   g_autofree char *cancel = inf_file_words_cancel (facts);
   double fraction = inf_file_words_fraction (facts);
   gboolean is_active = inf_file_words_is_active (facts);
+  gboolean is_offered = g_str_equal (facts->state, "offered");
 
   gtk_label_set_text (self->name, name);
   gtk_label_set_text (self->state, state);
@@ -41,7 +43,8 @@ update (InfTransferRow *self)
     gtk_progress_bar_set_fraction (self->bar, fraction);
   else
     gtk_progress_bar_pulse (self->bar);
-  gtk_widget_set_visible (self->cancel, is_active);
+  gtk_widget_set_visible (self->accept, is_offered);
+  gtk_widget_set_visible (self->cancel, is_active || is_offered);
   gtk_widget_set_tooltip_text (self->cancel, cancel);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->cancel), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   cancel, -1);
@@ -99,7 +102,10 @@ inf_transfer_row_init (InfTransferRow *self)
   self->cancel = gtk_button_new_from_icon_name ("process-stop-symbolic");
   gtk_widget_set_valign (self->cancel, GTK_ALIGN_CENTER);
   gtk_widget_add_css_class (self->cancel, "flat");
+  self->accept = gtk_button_new_with_label (_ ("Accept…"));
+  gtk_widget_set_valign (self->accept, GTK_ALIGN_CENTER);
   gtk_box_append (GTK_BOX (box), names);
+  gtk_box_append (GTK_BOX (box), self->accept);
   gtk_box_append (GTK_BOX (box), self->cancel);
   gtk_list_box_row_set_child (GTK_LIST_BOX_ROW (self), box);
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (self), FALSE);
@@ -115,6 +121,9 @@ inf_transfer_row_new (InfTransferItem *item)
   gtk_actionable_set_action_target (GTK_ACTIONABLE (self->cancel), "s",
                                     inf_transfer_item_get_facts (item)->id);
   gtk_actionable_set_action_name (GTK_ACTIONABLE (self->cancel), "files.cancel");
+  gtk_actionable_set_action_target (GTK_ACTIONABLE (self->accept), "s",
+                                    inf_transfer_item_get_facts (item)->id);
+  gtk_actionable_set_action_name (GTK_ACTIONABLE (self->accept), "files.accept");
   g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
   update (self);
   return GTK_WIDGET (self);

@@ -2,7 +2,11 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-store-pins.h"
 #include "inf-dbus.h"
+
+#define OFFER_TIMEOUT_MS (24 * 3600 * 1000)
+#define OFFER_WATCH_MS 250
 
 static GVariant *
 describe_transfer (const InfTransfer *transfer)
@@ -16,6 +20,8 @@ describe_transfer (const InfTransfer *transfer)
   g_variant_dict_insert (&dict, "name", "s", transfer->name);
   g_variant_dict_insert (&dict, "size", "t", transfer->size_bytes);
   g_variant_dict_insert (&dict, "got", "t", transfer->got_bytes);
+  g_variant_dict_insert (&dict, "rate", "t", transfer->rate);
+  g_variant_dict_insert (&dict, "sources", "u", transfer->n_sources);
   g_variant_dict_insert (&dict, "from", "s", transfer->from);
   g_variant_dict_insert (&dict, "state", "s", inf_transfer_state_to_text (transfer->state));
   g_variant_dict_insert (&dict, "message", "s",
@@ -260,6 +266,256 @@ handle_remove (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
 }
 
 static void
+on_shared (GObject *source, GAsyncResult *result, gpointer invocation)
+{
+  GError *error = NULL;
+
+  if (inf_shared_folders_set_finish (result, &error))
+    g_dbus_method_invocation_return_value (invocation, NULL);
+  else
+    g_dbus_method_invocation_take_error (invocation, error);
+}
+
+static gboolean
+handle_set_shared (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *path,
+                   gboolean is_shared, InfNode *node)
+{
+  if (require_absolute (invocation, path))
+    inf_shared_folders_set_async (inf_node_get_folders (node), path, is_shared, on_shared,
+                                  invocation);
+  return TRUE;
+}
+
+static gboolean
+handle_get_sharing (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  InfSharingState state;
+
+  inf_shared_folders_look (inf_node_get_folders (node), &state);
+  g_variant_dict_insert (&dict, "paths", "^as", state.roots);
+  g_variant_dict_insert (&dict, "files", "u", state.n_files);
+  g_variant_dict_insert (&dict, "left-out", "u", state.n_left_out);
+  g_variant_dict_insert (&dict, "busy", "b", state.is_busy);
+  g_variant_dict_insert (&dict, "to-hash", "t", state.left_bytes);
+  inf_dbus_files1_complete_get_sharing (skeleton, invocation, g_variant_dict_end (&dict));
+  return TRUE;
+}
+
+typedef struct
+{
+  Copying *copying;
+  guint n_files;
+  GArray *suspects; /* of InfObjectId: all at first, the damaged ones in the end */
+} Checking;
+
+static void
+check_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  Checking *checking = task_data;
+
+  for (guint i = checking->suspects->len; i > 0; i--)
+    {
+      const InfObjectId *id = &g_array_index (checking->suspects, InfObjectId, i - 1);
+      g_autoptr (GError) error = NULL;
+
+      if (inf_store_check (checking->copying->store, id, checking->copying->copy, &error))
+        g_array_remove_index_fast (checking->suspects, i - 1);
+      else if (!inf_error_is_not_found (error)
+               && !g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT))
+        {
+          g_task_return_error (task, g_steal_pointer (&error));
+          return;
+        }
+    }
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Checking *checking = user_data;
+  g_autoptr (Copying) copying = checking->copying;
+  g_autoptr (GArray) damaged = checking->suspects;
+  g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  InfShelf *shelf = inf_node_get_shelf (copying->node);
+  GError *error = NULL;
+
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    {
+      g_dbus_method_invocation_take_error (copying->invocation, error);
+      return;
+    }
+  for (guint i = 0; i < damaged->len; i++)
+    {
+      const InfObjectId *id = &g_array_index (damaged, InfObjectId, i);
+      const InfShelfFile *file = inf_shelf_look (shelf, id);
+      if (!file || inf_store_has (copying->store, id))
+        continue;
+      g_ptr_array_add (names, *file->name ? g_strdup (file->name) : inf_sha256_to_hex (id->bytes));
+      if (file->is_in_folder)
+        inf_shelf_hide (shelf, id);
+      else
+        inf_shelf_take (shelf, id, NULL);
+    }
+  inf_dbus_files1_complete_check (copying->skeleton, copying->invocation, checking->n_files,
+                                  (const char *const *)names->pdata);
+}
+
+static gboolean
+handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *copy_id,
+              InfNode *node)
+{
+  g_autoptr (GPtrArray) files = inf_shelf_list (inf_node_get_shelf (node));
+  InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
+
+  if (!copy)
+    return TRUE;
+  Checking *checking = g_new0 (Checking, 1);
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_checked, checking);
+  checking->copying = copying_new (skeleton, node, invocation, NULL, copy);
+  checking->n_files = files->len;
+  checking->suspects = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfShelfFile *file = files->pdata[i];
+      g_array_append_val (checking->suspects, file->id);
+      inf_copy_expect (copy, file->size_bytes);
+    }
+  g_task_set_task_data (task, checking, NULL);
+  g_task_run_in_thread (task, check_in_thread);
+  return TRUE;
+}
+
+/* A file for one peer: copied into the store, granted to it, and offered until it answers. */
+typedef struct
+{
+  Copying *copying;
+  InfLinks *links;
+  InfPeerInfo *peer;
+  InfStorePins *pins;
+  GCancellable *cancellable;
+  guint timer;
+} Sending;
+
+/* @error: (transfer full) (nullable) */
+static void
+end_sending (Sending *sending, GError *error)
+{
+  g_autoptr (Copying) copying = sending->copying;
+  g_autoptr (InfPeerInfo) peer = sending->peer;
+
+  if (error)
+    {
+      g_prefix_error (&error, "not sent to %s: ", peer->name);
+      g_dbus_method_invocation_take_error (copying->invocation, error);
+    }
+  else
+    inf_dbus_files1_complete_send (copying->skeleton, copying->invocation);
+  g_source_remove (sending->timer);
+  g_object_unref (sending->cancellable);
+  g_object_unref (sending->links);
+  inf_store_pins_free (sending->pins);
+  g_free (sending);
+}
+
+static gboolean
+watch_sending (gpointer user_data)
+{
+  Sending *sending = user_data;
+
+  if (!inf_copy_advance (sending->copying->copy, 0, NULL)
+      || g_dbus_connection_is_closed (
+          g_dbus_method_invocation_get_connection (sending->copying->invocation)))
+    g_cancellable_cancel (sending->cancellable);
+  return G_SOURCE_CONTINUE;
+}
+
+static void
+on_offer_answered (GObject *source, GAsyncResult *result, gpointer sending)
+{
+  GError *error = NULL;
+
+  g_bytes_unref (inf_links_call_finish (INF_LINKS (source), result, &error));
+  end_sending (sending, error);
+}
+
+static void
+on_added_to_send (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Sending *sending = user_data;
+  const Copying *copying = sending->copying;
+  g_autofree char *name = g_path_get_basename (copying->path);
+  InfStoreObject stored = { 0 };
+  GError *error = NULL;
+
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    {
+      end_sending (sending, error);
+      return;
+    }
+  inf_store_pins_take (sending->pins, &copying->id);
+  inf_store_pins_grant (sending->pins, &sending->peer->id);
+  inf_store_look (copying->store, &copying->id, &stored);
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (&sending->peer->id, (const char *const *)sending->peer->addresses);
+  g_autoptr (GBytes) offer
+      = inf_file_offer_encode (&(InfObject){ copying->id, stored.size_bytes }, name);
+  inf_links_call_async (sending->links, endpoint, INF_METHOD_FILES_OFFER, offer, OFFER_TIMEOUT_MS,
+                        sending->cancellable, on_offer_answered, sending);
+}
+
+static gboolean
+handle_send (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *path,
+             const char *peer_text, const char *copy_id, InfNode *node)
+{
+  g_autofree char *name = g_path_get_basename (path);
+  GError *error = NULL;
+  InfCopy *copy;
+
+  if (!require_absolute (invocation, path) || !inf_bus_require_grid (node, invocation))
+    return TRUE;
+  const InfJobContext *context = inf_node_get_context (node);
+  g_autoptr (InfPeerInfo) peer = inf_node_find_peer (node, peer_text, &error);
+  if (peer && peer->is_self)
+    g_set_error (&error, INF_ERROR, INF_ERROR_INVALID, "%s is this machine", peer->name);
+  else if (peer && !inf_file_name_is_safe (name))
+    g_set_error (&error, INF_ERROR, INF_ERROR_INVALID,
+                 "“%s” is hidden or can't be shown; send it under another name", name);
+  if (error || !inf_traffic_check_month (inf_files_get_traffic (context->files), &error))
+    g_dbus_method_invocation_take_error (invocation, error);
+  else if ((copy = inf_bus_begin_copy (node, invocation, copy_id)))
+    {
+      Sending *sending = g_new0 (Sending, 1);
+      g_autoptr (GTask) task = g_task_new (NULL, NULL, on_added_to_send, sending);
+      sending->copying = copying_new (skeleton, node, invocation, path, copy);
+      sending->links = g_object_ref (context->links);
+      sending->peer = g_steal_pointer (&peer);
+      sending->pins = inf_store_pins_new (context->store);
+      sending->cancellable = g_cancellable_new ();
+      sending->timer = g_timeout_add (OFFER_WATCH_MS, watch_sending, sending);
+      g_task_set_task_data (task, sending->copying, NULL);
+      g_task_run_in_thread (task, add_in_thread);
+    }
+  return TRUE;
+}
+
+static gboolean
+handle_accept (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
+               const char *to, InfNode *node)
+{
+  GError *error = NULL;
+  guint64 id = 0;
+
+  g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL);
+  if (inf_transfers_accept (inf_node_get_transfers (node), (guint)id, to, &error))
+    inf_dbus_files1_complete_accept (skeleton, invocation);
+  else
+    g_dbus_method_invocation_take_error (invocation, error);
+  return TRUE;
+}
+
+static void
 on_store_changed (const InfObjectId *id, gboolean is_here, gpointer user_data)
 {
   InfDBusFiles1 *skeleton = user_data;
@@ -310,6 +566,11 @@ inf_bus_files_new (InfNode *node)
   g_signal_connect (skeleton, "handle-cancel-transfer", G_CALLBACK (handle_cancel_transfer), node);
   g_signal_connect (skeleton, "handle-save", G_CALLBACK (handle_save), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);
+  g_signal_connect (skeleton, "handle-set-shared", G_CALLBACK (handle_set_shared), node);
+  g_signal_connect (skeleton, "handle-get-sharing", G_CALLBACK (handle_get_sharing), node);
+  g_signal_connect (skeleton, "handle-check", G_CALLBACK (handle_check), node);
+  g_signal_connect (skeleton, "handle-send", G_CALLBACK (handle_send), node);
+  g_signal_connect (skeleton, "handle-accept", G_CALLBACK (handle_accept), node);
   inf_bus_search_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   g_signal_connect_object (transfers, "changed", G_CALLBACK (on_transfer_changed), skeleton, 0);
   g_signal_connect_object (transfers, "arrived", G_CALLBACK (on_arrived), skeleton, 0);

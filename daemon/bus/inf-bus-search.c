@@ -1,6 +1,7 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "common/inf-error.h"
+#include "discovery/files/inf-file-find-message.h"
 #include "inf-dbus.h"
 
 /* The part of Files1 that looks for files in the whole grid: Search, and what Fetch means. */
@@ -110,6 +111,26 @@ has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
   return FALSE;
 }
 
+/* In a folder it is called what was asked for, else what the nearest who has it calls it, else by
+ * its hash. */
+static char *
+choose_path (const Wanted *wanted, GPtrArray *findings, const InfObjectId *id)
+{
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+  const char *name = wanted->name;
+
+  if (!g_file_test (wanted->to, G_FILE_TEST_IS_DIR))
+    return *wanted->to ? g_strdup (wanted->to) : NULL;
+  for (guint i = 0; i < findings->len && !*wanted->name; i++)
+    {
+      const InfResource *resource = ((InfFinding *)findings->pdata[i])->resource;
+      if (inf_object_id_equal (&resource->id, id)
+          && (!*name || g_str_equal (resource->name, wanted->file)))
+        name = resource->name;
+    }
+  return g_build_filename (wanted->to, inf_file_name_is_safe (name) ? name : hex, NULL);
+}
+
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -124,8 +145,10 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (findings && choose_object (findings, wanted->file, &id, &error)
       && has_member (findings, &id, &error))
-    transfer = inf_transfers_begin (transfers, &id, wanted->name, *wanted->to ? wanted->to : NULL,
-                                    &error);
+    {
+      g_autofree char *to = choose_path (wanted, findings, &id);
+      transfer = inf_transfers_begin (transfers, &id, wanted->name, to, &error);
+    }
   if (!transfer)
     {
       g_dbus_method_invocation_take_error (wanted->invocation, error);

@@ -117,6 +117,8 @@ inf_owner_rules_judge (const InfOwnerRules *rules, const InfOwnerSensors *sensor
                     now_us + (rules->idle_minutes * 60 - sensors->idle_s) * G_USEC_PER_SEC);
   if (rules->busy_percent > 0 && are_others_busy (rules, sensors->busy_percent, before))
     return not_for (INF_OWNER_BUSY, 0);
+  if (rules->traffic.month_bytes > 0 && sensors->month_bytes >= rules->traffic.month_bytes)
+    return not_for (INF_OWNER_TRAFFIC_USED, 0);
   if (sensors->is_lent_by_another)
     return not_for (INF_OWNER_LENT_BY_ANOTHER, 0);
   return not_for (INF_OWNER_LENDS, 0);
@@ -175,8 +177,8 @@ const char *
 inf_owner_reason_to_text (InfOwnerReason reason)
 {
   static const char *const texts[]
-      = { "",       "snoozed",      "outside-hours", "on-battery",     "power-unknown",
-          "in-use", "idle-unknown", "busy",          "lent-by-another" };
+      = { "",       "snoozed",      "outside-hours", "on-battery",      "power-unknown",
+          "in-use", "idle-unknown", "busy",          "lent-by-another", "traffic-used" };
 
   return texts[reason];
 }
@@ -201,6 +203,8 @@ inf_owner_reason_describe (InfOwnerReason reason)
     case INF_OWNER_IDLE_UNKNOWN:
     case INF_OWNER_BUSY:
       return "the machine is in use";
+    case INF_OWNER_TRAFFIC_USED:
+      return "this month's traffic is used up";
     case INF_OWNER_LENT_BY_ANOTHER:
       return "another node lends this machine";
     default:

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "discovery/files/inf-traffic.h"
 
 G_BEGIN_DECLS
 
@@ -29,6 +29,7 @@ typedef struct
  * @mains_only: whether never on battery
  * @busy_percent: how much of the processors other programs may use; 0: whatever they use
  * @snoozed_until_unix_us: until when the owner has paused it; 0: not paused
+ * @traffic: limits for files; it is not lent once the month's bytes are used up
  *
  * When the owner lends the machine.
  */
@@ -40,6 +41,7 @@ typedef struct
   gboolean mains_only;
   guint busy_percent;
   gint64 snoozed_until_unix_us;
+  InfTrafficLimits traffic;
 } InfOwnerRules;
 
 typedef enum
@@ -55,6 +57,7 @@ typedef enum
  * @power: what it runs on
  * @busy_percent: of all processors, by what are no jobs; -1: can't tell yet
  * @is_lent_by_another: whether another user's node lends the machine
+ * @month_bytes: of files that have moved this month
  */
 typedef struct
 {
@@ -62,6 +65,7 @@ typedef struct
   InfPower power;
   int busy_percent;
   gboolean is_lent_by_another;
+  guint64 month_bytes;
 } InfOwnerSensors;
 
 /**
@@ -80,6 +84,7 @@ typedef enum
   INF_OWNER_IDLE_UNKNOWN,
   INF_OWNER_BUSY,
   INF_OWNER_LENT_BY_ANOTHER,
+  INF_OWNER_TRAFFIC_USED,
 } InfOwnerReason;
 
 /**

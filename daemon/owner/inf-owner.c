@@ -52,6 +52,7 @@ read_sensors (InfOwner *self, InfOwnerSensors *ret_sensors, const char **ret_idl
   ret_sensors->idle_s = inf_idle_watch_get_idle_s (self->idle_watch, ret_idle_source);
   ret_sensors->power = inf_power_read (POWER_SUPPLIES);
   ret_sensors->busy_percent = (int)self->busy_percent;
+  ret_sensors->month_bytes = self->funcs.month_bytes (self->user_data);
   ret_sensors->is_lent_by_another = self->claim && !inf_machine_claim_hold (self->claim);
 }
 
@@ -91,6 +92,7 @@ needs_timer (const InfOwner *self)
 
   return self->verdict.reason == INF_OWNER_LENT_BY_ANOTHER || rules->n_hours > 0
          || rules->idle_minutes > 0 || rules->mains_only || rules->busy_percent > 0
+         || rules->traffic.month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
              && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
 }

@@ -18,11 +18,13 @@ typedef struct _InfOwner InfOwner;
  * InfOwnerFuncs:
  * @changed: the verdict is another than before
  * @jobs_ticks: answers the processor time that jobs of others have used, in clock ticks
+ * @month_bytes: answers how many bytes of files have moved this month
  */
 typedef struct
 {
   void (*changed) (gpointer user_data);
   guint64 (*jobs_ticks) (gpointer user_data);
+  guint64 (*month_bytes) (gpointer user_data);
 } InfOwnerFuncs;
 
 InfOwner *inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data);

@@ -221,7 +221,23 @@ sends_files_singly (const InfPeerId *peer_id, gpointer gossip)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
 
-  return info && info->protocols.newest[INF_PROTOCOL_FILES] < 2;
+  return info && info->protocols.newest[INF_PROTOCOL_FILES] < 3;
+}
+
+static InfEndpoint *
+locate_member (const InfPeerId *peer_id, gpointer gossip)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
+
+  if (!info || info->is_self || info->state != INF_PEER_ALIVE)
+    return NULL;
+  return inf_endpoint_new (&info->id, (const char *const *)info->addresses);
+}
+
+static gboolean
+is_on_shelf (const InfObjectId *id, gpointer shelf)
+{
+  return inf_shelf_look (shelf, id) != NULL;
 }
 
 static gpointer
@@ -229,7 +245,16 @@ start_context (gpointer owner, GError **error)
 {
   InfSession *self = owner;
   InfLinks *links = get_links (self);
-  g_autoptr (InfFiles) files = inf_files_new (links, self->parts.store);
+  const InfFilesOwner files_owner = {
+    .traffic = self->parts.traffic,
+    .is_shared = is_on_shelf,
+    .is_shared_data = self->parts.shelf,
+    .locate = locate_member,
+    .is_early = sends_files_singly,
+    .locate_data = g_object_ref (inf_session_get_gossip (self)),
+    .destroy = g_object_unref,
+  };
+  g_autoptr (InfFiles) files = inf_files_new (links, self->parts.store, &files_owner);
   g_autoptr (InfJobNet) net = inf_job_net_new (links);
   const InfJobContext parts = {
     .state_dir = self->parts.state_dir,
@@ -244,7 +269,6 @@ start_context (gpointer owner, GError **error)
     .obstacle = self->parts.obstacle,
   };
 
-  inf_files_set_is_early (files, sends_files_singly, g_object_ref (parts.gossip), g_object_unref);
   return inf_job_context_new (&parts);
 }
 

@@ -58,6 +58,7 @@ typedef struct
   InfJobStore *job_store;
   InfOutcomes *outcomes;
   InfShelf *shelf;
+  InfTraffic *traffic;
   InfTransfers *transfers;
   InfRequests *requests;
   InfResources *resources;

@@ -32,6 +32,7 @@ struct _InfDownload
 {
   gatomicrefcount ref_count;
   InfStore *store;
+  InfTraffic *traffic;
   GArray *objects; /* of InfObject */
   GError **problems;
   gboolean is_bare;
@@ -53,6 +54,7 @@ inf_download_unref (InfDownload *download)
     g_clear_error (&download->problems[i]);
   g_free (download->problems);
   g_array_unref (download->objects);
+  inf_traffic_unref (download->traffic);
   inf_store_unref (download->store);
   g_free (download);
 }
@@ -168,7 +170,8 @@ end_object (InfDownload *self, GError **error)
     {
       close (incoming->fd);
       g_clear_pointer (&incoming->hash, inf_sha256_free);
-      return inf_store_adopt (self->store, g_steal_pointer (&incoming->path), &expected->id, error);
+      return inf_store_adopt (self->store, g_steal_pointer (&incoming->path), &expected->id, NULL,
+                              error);
     }
   return FALSE;
 }
@@ -236,14 +239,16 @@ read_all (InfDownload *self, GError **error)
 {
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
   InfObjectStream stream = { 0 };
-  gssize n;
 
   if (self->is_bare && !begin_bare_object (self, &stream, error))
     return FALSE;
-  while (self->next < self->objects->len && (n = read (self->fd, buffer, BUFFER_SIZE_BYTES)) != 0)
+  while (self->next < self->objects->len && !g_atomic_int_get (&self->is_stopped))
     {
-      if (n < 0 && errno != EINTR)
+      gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_DOWN);
+      gssize n = read (self->fd, buffer, MIN (portion, BUFFER_SIZE_BYTES));
+      if (n == 0 || (n < 0 && errno != EINTR))
         break;
+      inf_traffic_pace (self->traffic, INF_TRAFFIC_DOWN, (gsize)MAX (n, 0));
       if (n > 0 && !take_bytes (self, &stream, buffer, (gsize)n, error))
         return FALSE;
     }
@@ -266,7 +271,7 @@ tell_ended (gpointer data)
 }
 
 static gpointer
-run (gpointer data)
+download_in_thread (gpointer data)
 {
   InfDownload *self = data;
   g_autoptr (GError) error = NULL;
@@ -292,8 +297,8 @@ run (gpointer data)
  * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
  */
 InfDownload *
-inf_download_start (InfStore *store, GArray *objects, gboolean is_bare, InfDownloadEnded ended,
-                    gpointer user_data, int *ret_fd, GError **error)
+inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, gboolean is_bare,
+                    InfDownloadEnded ended, gpointer user_data, int *ret_fd, GError **error)
 {
   int fds[2];
 
@@ -306,6 +311,7 @@ inf_download_start (InfStore *store, GArray *objects, gboolean is_bare, InfDownl
   InfDownload *download = g_new0 (InfDownload, 1);
   g_atomic_ref_count_init (&download->ref_count);
   download->store = inf_store_ref (store);
+  download->traffic = inf_traffic_ref (traffic);
   download->objects = g_array_ref (objects);
   download->problems = g_new0 (GError *, objects->len);
   download->is_bare = is_bare;
@@ -313,7 +319,7 @@ inf_download_start (InfStore *store, GArray *objects, gboolean is_bare, InfDownl
   download->ended = ended;
   download->user_data = user_data;
   g_atomic_ref_count_inc (&download->ref_count);
-  GThread *thread = g_thread_try_new ("download", run, download, error);
+  GThread *thread = g_thread_try_new ("download", download_in_thread, download, error);
   if (!thread)
     {
       close (fds[0]);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
+#include "discovery/files/inf-traffic.h"
 
 G_BEGIN_DECLS
 
@@ -15,9 +16,9 @@ typedef struct _InfDownload InfDownload;
 /* In the main context: nothing more comes, and what is whole is in the store. */
 typedef void (*InfDownloadEnded) (InfDownload *download, gpointer user_data);
 
-InfDownload *inf_download_start (InfStore *store, GArray *objects, gboolean is_bare,
-                                 InfDownloadEnded ended, gpointer user_data, int *ret_fd,
-                                 GError **error);
+InfDownload *inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects,
+                                 gboolean is_bare, InfDownloadEnded ended, gpointer user_data,
+                                 int *ret_fd, GError **error);
 void inf_download_stop (InfDownload *download);
 void inf_download_unref (InfDownload *download);
 

@@ -17,8 +17,7 @@
  * thrown away before there is something better. Each source is asked for an item once. A want fails
  * when no source is left for one of its items.
  *
- * What is to come fits in as another kind of item, a chunk of an object: then several sources serve
- * one object, and what is here of it already is no item. */
+ * Large objects take another way, in chunks: swarm/. */
 
 #define WINDOW_US (5 * G_USEC_PER_SEC)
 
@@ -119,22 +118,13 @@ inf_fetch_action_free (InfFetchAction *action)
   g_free (action);
 }
 
-/* Who states another length means another object, or lies; neither shall be in the other's way. */
-static gboolean
-object_equal (gconstpointer a, gconstpointer b)
-{
-  const InfObject *one = a, *other = b;
-
-  return one->size_bytes == other->size_bytes && inf_object_id_equal (&one->id, &other->id);
-}
-
 InfFetchPlan *
 inf_fetch_plan_new (void)
 {
   InfFetchPlan *plan = g_new0 (InfFetchPlan, 1);
 
   /* an InfObject begins with its id */
-  plan->items = g_hash_table_new_full (inf_object_id_hash, object_equal, NULL, item_unref);
+  plan->items = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL, item_unref);
   plan->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   plan->singles = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   plan->wants = g_ptr_array_new_with_free_func (want_free);
@@ -728,6 +718,7 @@ inf_fetch_plan_look (const InfFetchPlan *plan, guint want, InfMovement *ret_move
       guint64 rate = get_rate (request, MAX (plan->now_us, request->moved_us));
       movement.got_bytes += came_bytes;
       movement.rate += rate;
+      movement.n_sources = 1;
       if (rate >= best_rate)
         movement.source = *request->source;
       best_rate = MAX (rate, best_rate);

@@ -66,6 +66,7 @@ typedef struct
  * @size_bytes: of all that is wanted
  * @rate: bytes a second, over the last five to ten seconds
  * @source: who sends most of it now; all zero for nobody
+ * @n_sources: how many send one object at once
  */
 typedef struct
 {
@@ -73,6 +74,7 @@ typedef struct
   guint64 size_bytes;
   guint64 rate;
   InfPeerId source;
+  guint n_sources;
 } InfMovement;
 
 InfFetchPlan *inf_fetch_plan_new (void);

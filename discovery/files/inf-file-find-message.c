@@ -86,3 +86,44 @@ inf_file_found_decode (InfFileFound *ret_found, GBytes *bytes, GError **error)
   g_strlcpy (ret_found->name, name, sizeof ret_found->name);
   return TRUE;
 }
+
+GBytes *
+inf_file_offer_encode (const InfObject *object, const char *name)
+{
+  GVariant *id = inf_wire_variant_from_data (&object->id, sizeof object->id);
+
+  return inf_wire_encode (INF_KIND_FILE_OFFER,
+                          g_variant_new ("(t@ays)", object->size_bytes, id, name));
+}
+
+/**
+ * inf_file_offer_decode:
+ * @ret_id: (out): the file; left alone on failure
+ * @ret_found: (out): its length, and a safe name
+ * @bytes: from a peer
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ */
+gboolean
+inf_file_offer_decode (InfObjectId *ret_id, InfFileFound *ret_found, GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_FILE_OFFER, G_VARIANT_TYPE ("(tays)"), 2 * MAX_FOUND_SIZE_BYTES, error);
+  g_autoptr (GVariant) id = NULL;
+  guint64 size_bytes;
+  const char *name;
+
+  if (!body)
+    return FALSE;
+  g_variant_get (body, "(t@ay&s)", &size_bytes, &id, &name);
+  if (!inf_file_name_is_safe (name) || size_bytes > G_MAXINT64
+      || g_variant_get_size (id) != sizeof *ret_id)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "an offer of a file that can't be true");
+      return FALSE;
+    }
+  g_variant_store (id, ret_id);
+  *ret_found = (InfFileFound){ .is_here = TRUE, .size_bytes = size_bytes };
+  g_strlcpy (ret_found->name, name, sizeof ret_found->name);
+  return TRUE;
+}

@@ -34,4 +34,12 @@ gboolean inf_file_find_decode (InfObjectId *ret_id, GBytes *bytes, GError **erro
 GBytes *inf_file_found_encode (const InfFileFound *found);
 gboolean inf_file_found_decode (InfFileFound *ret_found, GBytes *bytes, GError **error);
 
+/* One member offers another a file. The call is answered when it has arrived, or was declined. */
+#define INF_METHOD_FILES_OFFER "files.offer"
+#define INF_KIND_FILE_OFFER 202
+
+GBytes *inf_file_offer_encode (const InfObject *object, const char *name);
+gboolean inf_file_offer_decode (InfObjectId *ret_id, InfFileFound *ret_found, GBytes *bytes,
+                                GError **error);
+
 G_END_DECLS

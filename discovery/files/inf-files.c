@@ -1,32 +1,30 @@
 #include "discovery/files/inf-files.h"
 
 #include "common/inf-error.h"
+#include "discovery/files/inf-chunk-list.h"
 #include "discovery/files/inf-download.h"
-#include "discovery/files/inf-upload.h"
+#include "discovery/files/swarm/inf-swarm.h"
 
-/* The driver of InfFetchPlan: a channel and a download for each of its requests, and the task of
- * whoever wants something for each of its wants. And the other side: an upload for each channel
- * that a peer opens. */
+/* A fetch has two parts. Its small objects are one want of InfFetchPlan, whose driver this is: a
+ * channel and a download for each of the plan's requests. Each large one has a swarm. */
 
 #define TICK_MS 500
-/* Each has a thread, which waits as long as the peer takes nothing. An honest one has two. */
-#define MAX_UPLOADS_OF_ONE 8
+/* Of one fetch at a time: the link stays busy while one of them begins or ends. */
+#define MAX_SWARMS 2
 
 struct _InfFiles
 {
   GObject parent;
 
-  InfLinks *links;
-  InfStore *store;
+  InfSwarmContext context;
+  InfFilesOwner owner;
   InfFetchPlan *plan;
   GHashTable *requests; /* the plan's number → Request */
-  GHashTable *fetches;  /* the plan's number of the want → Fetch */
   GHashTable *sources;  /* InfPeerId → InfEndpoint: where it was last */
+  GHashTable *swarms;   /* InfObject → InfSwarm */
+  GHashTable *fetches;  /* its id → Fetch */
+  guint last_fetch;
   guint timer;
-  GPtrArray *served;        /* of Served */
-  InfFilesIsEarly is_early; /* NULL: nobody is */
-  gpointer is_early_data;
-  GDestroyNotify is_early_destroy;
 };
 
 G_DEFINE_FINAL_TYPE (InfFiles, inf_files, G_TYPE_OBJECT)
@@ -46,30 +44,23 @@ typedef struct
 
 typedef struct
 {
-  guint want;
-  guint64 size_bytes;
+  guint id;
+  guint want; /* 0 once the small objects are here */
+  guint64 small_bytes;
+  GArray *large;      /* of InfObject: those that wait for their turn, the next one last */
+  GPtrArray *swarms;  /* borrowed */
+  GPtrArray *holders; /* of InfEndpoint */
+  gboolean is_resumable;
+  InfMovement settled; /* without what is under way */
+  GError *error;
   GTask *task;
   gulong cancel_handler;
   InfFilesProgressFunc progress;
   gpointer progress_data;
 } Fetch;
 
-typedef struct
-{
-  InfPeerId peer_id;
-  InfUpload *upload;
-} Served;
-
 static void advance (InfFiles *self);
-
-static void
-served_free (gpointer data)
-{
-  Served *served = data;
-
-  inf_upload_unref (served->upload);
-  g_free (served);
-}
+static void on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data);
 
 static void
 inf_files_finalize (GObject *object)
@@ -80,12 +71,15 @@ inf_files_finalize (GObject *object)
   g_hash_table_unref (self->requests);
   g_hash_table_unref (self->fetches);
   g_hash_table_unref (self->sources);
-  g_ptr_array_unref (self->served);
+  g_hash_table_unref (self->swarms);
   inf_fetch_plan_free (self->plan);
-  if (self->is_early_destroy)
-    self->is_early_destroy (self->is_early_data);
-  inf_store_unref (self->store);
-  g_object_unref (self->links);
+  if (self->owner.destroy)
+    self->owner.destroy (self->owner.locate_data);
+  inf_file_server_free (self->context.server);
+  g_hash_table_unref (self->context.marked);
+  inf_traffic_unref (self->context.traffic);
+  inf_store_unref (self->context.store);
+  g_object_unref (self->context.links);
   G_OBJECT_CLASS (inf_files_parent_class)->finalize (object);
 }
 
@@ -103,124 +97,66 @@ inf_files_init (InfFiles *self)
   self->fetches = g_hash_table_new (NULL, NULL);
   self->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
                                          (GDestroyNotify)inf_endpoint_unref);
-  self->served = g_ptr_array_new_with_free_func (served_free);
+  self->swarms = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL,
+                                        (GDestroyNotify)inf_swarm_free);
 }
 
-/* Serving */
-
-/* Forgets uploads that are over, but for a peer's last one, which tells when it took something. */
-static guint
-count_uploads (InfFiles *self, const InfPeerId *peer_id)
+static InfEndpoint *
+locate_peer (const InfPeerId *peer_id, gpointer user_data)
 {
-  guint n = 0;
+  const InfFilesOwner *owner = &INF_FILES (user_data)->owner;
 
-  for (guint i = self->served->len; i > 0; i--)
-    {
-      Served *served = self->served->pdata[i - 1];
-      if (!inf_peer_id_equal (&served->peer_id, peer_id))
-        continue;
-      if (inf_upload_is_over (served->upload))
-        g_ptr_array_remove_index (self->served, i - 1);
-      else
-        n++;
-    }
-  return n;
+  return owner->locate ? owner->locate (peer_id, owner->locate_data) : NULL;
 }
 
-static void
-serve (InfFiles *self, InfLinkIncoming *incoming, gboolean is_bare)
+static gboolean
+is_early (InfFiles *self, const InfPeerId *peer_id)
 {
-  const InfPeerId *peer_id = inf_link_incoming_get_peer_id (incoming);
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GArray) ids
-      = inf_file_request_decode (inf_link_incoming_get_header (incoming), &error);
-  InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
-  InfUpload *upload = NULL;
-
-  if (ids && is_bare && !inf_store_has (self->store, &g_array_index (ids, InfObjectId, 0)))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_NOT_FOUND, "the file is not here");
-  else if (ids && count_uploads (self, peer_id) >= MAX_UPLOADS_OF_ONE)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "too many files are asked for");
-  else if (ids)
-    upload = inf_upload_start (self->store, ids, is_bare, &splice.in_fd, &error);
-  if (!upload)
-    {
-      inf_link_incoming_reject (incoming, error);
-      return;
-    }
-  Served *served = g_new0 (Served, 1);
-  served->peer_id = *peer_id;
-  served->upload = upload;
-  g_ptr_array_add (self->served, served);
-  g_object_unref (inf_link_incoming_accept (incoming, &splice));
-}
-
-static void
-on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
-{
-  serve (user_data, incoming, FALSE);
-}
-
-static void
-on_file_wanted (InfLinkIncoming *incoming, gpointer user_data)
-{
-  serve (user_data, incoming, TRUE);
-}
-
-/**
- * inf_files_get_served_us:
- * @files: the service
- * @peer_id: a peer
- *
- * Returns: the monotonic time at which it last took something of what it had asked for; 0: never
- */
-gint64
-inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id)
-{
-  gint64 served_us = 0;
-
-  for (guint i = 0; i < files->served->len; i++)
-    {
-      const Served *served = files->served->pdata[i];
-      if (inf_peer_id_equal (&served->peer_id, peer_id))
-        served_us = MAX (served_us, inf_upload_get_moved_us (served->upload));
-    }
-  return served_us;
+  return self->owner.is_early && self->owner.is_early (peer_id, self->owner.locate_data);
 }
 
 /**
  * inf_files_new:
  * @links: how peers are reached
- * @store: where objects are; any member may fetch one whose hash it knows
+ * @store: where objects are
+ * @owner: (nullable): what the node around it knows; copied
  *
  * Returns: (transfer full): the service, for both directions; outlives the links' last channel
  */
 InfFiles *
-inf_files_new (InfLinks *links, InfStore *store)
+inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner)
 {
   InfFiles *self = g_object_new (INF_TYPE_FILES, NULL);
 
-  self->links = g_object_ref (links);
-  self->store = inf_store_ref (store);
-  inf_links_add_service (links, INF_SERVICE_OBJECTS, on_objects_wanted, self, NULL);
-  inf_links_add_service (links, INF_SERVICE_FILES, on_file_wanted, self, NULL);
+  if (owner)
+    self->owner = *owner;
+  InfTraffic *traffic
+      = self->owner.traffic ? inf_traffic_ref (self->owner.traffic) : inf_traffic_new (NULL);
+  self->context = (InfSwarmContext){
+    .links = g_object_ref (links),
+    .store = inf_store_ref (store),
+    .traffic = traffic,
+    .server = inf_file_server_new (links, store, traffic, self->owner.is_shared,
+                                   self->owner.is_shared_data),
+    .marked = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL),
+    .locate = locate_peer,
+    .ended = on_swarm_ended,
+    .user_data = self,
+  };
   return self;
 }
 
-/**
- * inf_files_set_is_early:
- * @files: the service
- * @is_early: tells of a peer whether it speaks the first version of %INF_PROTOCOL_FILES alone
- * @user_data: for @is_early
- * @destroy: (nullable): for @user_data
- */
-void
-inf_files_set_is_early (InfFiles *files, InfFilesIsEarly is_early, gpointer user_data,
-                        GDestroyNotify destroy)
+/* See inf_file_server_get_served_us(). */
+gint64
+inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id)
 {
-  files->is_early = is_early;
-  files->is_early_data = user_data;
-  files->is_early_destroy = destroy;
+  return inf_file_server_get_served_us (files->context.server, peer_id);
+}
+
+InfTraffic *
+inf_files_get_traffic (InfFiles *files)
+{
+  return files->context.traffic;
 }
 
 /* Requests: what the plan asks for */
@@ -261,7 +197,7 @@ finish_request (Request *request)
       if (problem)
         tell_missed (self, request, i, problem);
       else if (!inf_fetch_plan_arrived (self->plan, request->id, i))
-        inf_store_remove_unneeded (self->store, &object->id, NULL);
+        inf_store_remove_unneeded (self->context.store, &object->id, NULL);
     }
   /* what this end gave up has its reason in the objects' problems */
   inf_fetch_plan_ended (self->plan, request->id,
@@ -306,12 +242,13 @@ static void
 begin_request (InfFiles *self, const InfFetchAction *action)
 {
   Request *request = g_new0 (Request, 1);
-  gboolean is_bare = self->is_early && self->is_early (&action->source, self->is_early_data);
+  gboolean is_bare = is_early (self, &action->source);
   InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
   g_autoptr (GError) error = NULL;
 
-  request->download = inf_download_start (self->store, action->objects, is_bare, on_download_ended,
-                                          request, &splice.out_fd, &error);
+  request->download
+      = inf_download_start (self->context.store, self->context.traffic, action->objects, is_bare,
+                            on_download_ended, request, &splice.out_fd, &error);
   if (!request->download)
     {
       inf_fetch_plan_ended (self->plan, action->request, error);
@@ -327,7 +264,8 @@ begin_request (InfFiles *self, const InfFetchAction *action)
   g_hash_table_insert (self->requests, GUINT_TO_POINTER (request->id), request);
   g_autoptr (GBytes) header
       = inf_file_request_encode ((const InfObject *)action->objects->data, action->objects->len);
-  inf_links_open_channel_async (self->links, g_hash_table_lookup (self->sources, &action->source),
+  inf_links_open_channel_async (self->context.links,
+                                g_hash_table_lookup (self->sources, &action->source),
                                 is_bare ? INF_SERVICE_FILES : INF_SERVICE_OBJECTS, header, &splice,
                                 request->cancellable, on_opened, request);
 }
@@ -345,50 +283,132 @@ stop_request (InfFiles *self, guint id)
 
 /* Fetches: what others here want */
 
+/* Gives the next large objects their turn, in a swarm of their own or in that of another fetch. */
 static void
-tell_complete (InfFiles *self, const InfFetchAction *action)
+join_swarms (InfFiles *self, Fetch *fetch)
 {
-  const Fetch *fetch = g_hash_table_lookup (self->fetches, GUINT_TO_POINTER (action->want));
-  const InfMovement movement = {
-    .got_bytes = fetch->size_bytes,
-    .size_bytes = fetch->size_bytes,
-    .source = action->source,
-  };
+  while (fetch->large->len > 0 && fetch->swarms->len < MAX_SWARMS)
+    {
+      const InfObject object = g_array_index (fetch->large, InfObject, fetch->large->len - 1);
+      InfSwarm *swarm = g_hash_table_lookup (self->swarms, &object);
 
-  if (fetch->progress)
-    fetch->progress (&movement, fetch->progress_data);
+      g_array_set_size (fetch->large, fetch->large->len - 1);
+      if (inf_store_owns (self->context.store, &object.id))
+        {
+          fetch->settled.got_bytes += object.size_bytes;
+          continue;
+        }
+      if (!swarm)
+        {
+          swarm = inf_swarm_new (&self->context, &object);
+          g_hash_table_insert (self->swarms, (gpointer)inf_swarm_get_object (swarm), swarm);
+        }
+      if (fetch->is_resumable)
+        inf_swarm_make_resumable (swarm);
+      for (guint i = 0; i < fetch->holders->len; i++)
+        inf_swarm_add_holder (swarm, fetch->holders->pdata[i]);
+      g_ptr_array_add (fetch->swarms, swarm);
+    }
 }
 
-/* @error: (transfer full) (nullable) */
 static void
-end_fetch (InfFiles *self, guint want, GError *error)
+settle_part (Fetch *fetch, guint64 size_bytes, const InfPeerId *source, const GError *error)
 {
-  Fetch *fetch = g_hash_table_lookup (self->fetches, GUINT_TO_POINTER (want));
+  fetch->settled.got_bytes += size_bytes;
+  fetch->settled.source = *source;
+  if (error && !fetch->error)
+    fetch->error = g_error_copy (error);
+}
+
+static void
+on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data)
+{
+  InfFiles *self = user_data;
+  g_autoptr (GList) fetches = g_hash_table_get_values (self->fetches);
+  InfMovement movement;
+
+  inf_swarm_look (swarm, &movement);
+  for (GList *fetch = fetches; fetch; fetch = fetch->next)
+    if (g_ptr_array_remove (((Fetch *)fetch->data)->swarms, swarm))
+      settle_part (fetch->data, movement.size_bytes, &movement.source, error);
+  g_hash_table_remove (self->swarms, inf_swarm_get_object (swarm));
+  advance (self);
+}
+
+static gboolean
+has_want (gpointer id, gpointer fetch, gpointer want)
+{
+  return ((Fetch *)fetch)->want == GPOINTER_TO_UINT (want);
+}
+
+static gboolean
+has_swarm (gpointer id, gpointer fetch, gpointer swarm)
+{
+  return g_ptr_array_find (((Fetch *)fetch)->swarms, swarm, NULL);
+}
+
+static void
+end_want (InfFiles *self, const InfFetchAction *action)
+{
+  Fetch *fetch = g_hash_table_find (self->fetches, has_want, GUINT_TO_POINTER (action->want));
+
+  fetch->want = 0;
+  settle_part (fetch, fetch->small_bytes, &action->source, action->error);
+}
+
+static void
+end_fetch (InfFiles *self, Fetch *fetch)
+{
   g_autoptr (GTask) task = fetch->task;
 
-  g_hash_table_remove (self->fetches, GUINT_TO_POINTER (want));
+  g_hash_table_remove (self->fetches, GUINT_TO_POINTER (fetch->id));
+  inf_fetch_plan_drop (self->plan, fetch->want);
+  for (guint i = 0; i < fetch->swarms->len; i++)
+    if (!g_hash_table_find (self->fetches, has_swarm, fetch->swarms->pdata[i]))
+      g_hash_table_remove (self->swarms, inf_swarm_get_object (fetch->swarms->pdata[i]));
   if (fetch->cancel_handler)
     g_cancellable_disconnect (g_task_get_cancellable (task), fetch->cancel_handler);
-  g_free (fetch);
-  if (error)
-    g_task_return_error (task, error);
+  if (!fetch->error && fetch->progress)
+    fetch->progress (&fetch->settled, fetch->progress_data);
+  if (fetch->error)
+    g_task_return_error (task, fetch->error);
   else
     g_task_return_boolean (task, TRUE);
+  g_array_unref (fetch->large);
+  g_ptr_array_unref (fetch->swarms);
+  g_ptr_array_unref (fetch->holders);
+  g_free (fetch);
+}
+
+static void
+add_movement (InfMovement *sum, const InfMovement *part)
+{
+  if (part->n_sources > sum->n_sources)
+    sum->source = part->source;
+  sum->n_sources = MAX (sum->n_sources, part->n_sources);
+  sum->got_bytes += part->got_bytes;
+  sum->rate += part->rate;
 }
 
 static void
 tell_movement (InfFiles *self)
 {
-  g_autoptr (GList) wants = g_hash_table_get_keys (self->fetches);
+  g_autoptr (GList) ids = g_hash_table_get_keys (self->fetches);
 
-  for (GList *want = wants; want; want = want->next)
+  for (GList *id = ids; id; id = id->next)
     {
-      const Fetch *fetch = g_hash_table_lookup (self->fetches, want->data);
-      InfMovement movement;
-
-      if (fetch && fetch->progress
-          && inf_fetch_plan_look (self->plan, GPOINTER_TO_UINT (want->data), &movement))
-        fetch->progress (&movement, fetch->progress_data);
+      const Fetch *fetch = g_hash_table_lookup (self->fetches, id->data);
+      if (!fetch || !fetch->progress)
+        continue;
+      InfMovement movement = fetch->settled, part;
+      if (inf_fetch_plan_look (self->plan, fetch->want, &part))
+        add_movement (&movement, &part);
+      for (guint i = 0; i < fetch->swarms->len; i++)
+        {
+          inf_swarm_look (fetch->swarms->pdata[i], &part);
+          add_movement (&movement, &part);
+        }
+      fetch->progress (&movement, fetch->progress_data);
     }
 }
 
@@ -414,56 +434,51 @@ on_tick (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Does what the plan says; those who get something may want more at once. */
+/* Returns whether the fetch is over. */
+static gboolean
+advance_fetch (gpointer id, gpointer value, gpointer self)
+{
+  Fetch *fetch = value;
+
+  if (!fetch->error && g_cancellable_is_cancelled (g_task_get_cancellable (fetch->task)))
+    fetch->error
+        = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the transfer was cancelled");
+  if (!fetch->error)
+    join_swarms (self, fetch);
+  return fetch->error || (fetch->want == 0 && fetch->swarms->len == 0);
+}
+
+/* Does what the plan says, and ends the fetches that are over; who gets something may want more at
+ * once. */
 static void
 advance (InfFiles *self)
 {
   g_autoptr (InfFiles) keep = g_object_ref (self);
-  InfFetchAction *next;
+  Fetch *over;
 
-  while ((next = inf_fetch_plan_next (self->plan, g_get_monotonic_time ())))
+  for (;;)
     {
-      g_autoptr (InfFetchAction) action = next;
-      switch (action->type)
-        {
-        case INF_FETCH_ASK:
-          begin_request (self, action);
-          break;
-        case INF_FETCH_STOP:
-          stop_request (self, action->request);
-          break;
-        case INF_FETCH_DONE:
-          tell_complete (self, action);
-          end_fetch (self, action->want, NULL);
-          break;
-        case INF_FETCH_FAILED:
-          end_fetch (self, action->want, g_steal_pointer (&action->error));
-          break;
-        }
+      g_autoptr (InfFetchAction) action = inf_fetch_plan_next (self->plan, g_get_monotonic_time ());
+
+      if (action && action->type == INF_FETCH_ASK)
+        begin_request (self, action);
+      else if (action && action->type == INF_FETCH_STOP)
+        stop_request (self, action->request);
+      else if (action)
+        end_want (self, action);
+      else if ((over = g_hash_table_find (self->fetches, advance_fetch, self)))
+        end_fetch (self, over);
+      else
+        break;
     }
   if (self->timer == 0 && g_hash_table_size (self->fetches) > 0)
     self->timer = g_timeout_add (TICK_MS, on_tick, self);
 }
 
 static gboolean
-give_up (gpointer user_data)
+advance_later (gpointer files)
 {
-  GTask *task = user_data;
-  InfFiles *self = g_task_get_source_object (task);
-  GHashTableIter iter;
-  gpointer want, value;
-
-  g_hash_table_iter_init (&iter, self->fetches);
-  while (g_hash_table_iter_next (&iter, &want, &value))
-    if (((Fetch *)value)->task == task)
-      {
-        inf_fetch_plan_drop (self->plan, GPOINTER_TO_UINT (want));
-        end_fetch (
-            self, GPOINTER_TO_UINT (want),
-            g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the transfer was cancelled"));
-        advance (self);
-        break;
-      }
+  advance (files);
   return G_SOURCE_REMOVE;
 }
 
@@ -471,7 +486,7 @@ give_up (gpointer user_data)
 static void
 on_cancelled (GCancellable *cancellable, gpointer user_data)
 {
-  g_idle_add_full (G_PRIORITY_DEFAULT, give_up, g_object_ref (user_data), g_object_unref);
+  g_idle_add_full (G_PRIORITY_DEFAULT, advance_later, g_object_ref (user_data), g_object_unref);
 }
 
 static void
@@ -480,7 +495,7 @@ remember_source (InfFiles *self, InfEndpoint *source)
   const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
 
   g_hash_table_replace (self->sources, inf_peer_id_copy (peer_id), inf_endpoint_ref (source));
-  if (self->is_early && self->is_early (peer_id, self->is_early_data))
+  if (is_early (self, peer_id))
     inf_fetch_plan_ask_singly (self->plan, peer_id);
 }
 
@@ -498,50 +513,53 @@ remember_source (InfFiles *self, InfEndpoint *source)
  *
  * Takes as long as something moves. Several who want one object share what comes.
  *
- * Returns: for inf_files_add_source(); 0 when there is nothing to be fetched
+ * Returns: for inf_files_add_source() and inf_files_make_resumable()
  */
 guint
 inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
                        guint n_objects, GCancellable *cancellable, InfFilesProgressFunc progress,
                        gpointer progress_data, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (files, cancellable, callback, user_data);
-  g_autoptr (GArray) missing = g_array_new (FALSE, FALSE, sizeof (InfObject));
-  guint64 largest_bytes = 0, size_bytes = 0;
-  GError *error = NULL;
-
-  for (guint i = 0; i < n_objects; i++)
-    if (!inf_store_has (files->store, &objects[i].id))
-      {
-        g_array_append_val (missing, objects[i]);
-        size_bytes += objects[i].size_bytes;
-        largest_bytes = MAX (largest_bytes, objects[i].size_bytes);
-      }
-  /* how much of it is holes is not known before it comes */
-  if (missing->len == 0 || !inf_store_has_room (files->store, largest_bytes, 0, &error))
-    {
-      if (error)
-        g_task_return_error (task, error);
-      else
-        g_task_return_boolean (task, TRUE);
-      return 0;
-    }
-  remember_source (files, source);
+  const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
+  gboolean sends_chunks = !is_early (files, peer_id);
+  g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_equal);
+  g_autoptr (GArray) small = g_array_new (FALSE, FALSE, sizeof (InfObject));
   Fetch *fetch = g_new0 (Fetch, 1);
-  fetch->want = inf_fetch_plan_want (files->plan, (const InfObject *)missing->data, missing->len,
-                                     inf_endpoint_get_peer_id (source));
-  fetch->size_bytes = size_bytes;
+  guint id = fetch->id = ++files->last_fetch;
+  guint64 largest_bytes = 0;
+
+  fetch->large = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  fetch->swarms = g_ptr_array_new ();
+  fetch->holders = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
+  g_ptr_array_add (fetch->holders, inf_endpoint_ref (source));
   fetch->progress = progress;
   fetch->progress_data = progress_data;
-  fetch->task = g_object_ref (task);
-  g_task_set_check_cancellable (task, FALSE);
-  g_hash_table_insert (files->fetches, GUINT_TO_POINTER (fetch->want), fetch);
-  guint want = fetch->want;
+  fetch->task = g_task_new (files, cancellable, callback, user_data);
+  g_task_set_check_cancellable (fetch->task, FALSE);
+  for (guint i = 0; i < n_objects; i++)
+    {
+      const InfObject *object = &objects[i];
+      gboolean is_large = sends_chunks && inf_object_is_chunked (object->size_bytes);
+
+      if (!g_hash_table_add (seen, (gpointer)object)
+          || inf_store_owns (files->context.store, &object->id))
+        continue;
+      g_array_append_vals (is_large ? fetch->large : small, object, 1);
+      fetch->settled.size_bytes += object->size_bytes;
+      fetch->small_bytes += is_large ? 0 : object->size_bytes;
+      largest_bytes = MAX (largest_bytes, object->size_bytes);
+    }
+  remember_source (files, source);
+  /* how much of it is holes is not known before it comes */
+  if (inf_store_has_room (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
+    fetch->want
+        = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, peer_id);
+  g_hash_table_insert (files->fetches, GUINT_TO_POINTER (id), fetch);
   if (cancellable)
     fetch->cancel_handler
-        = g_cancellable_connect (cancellable, G_CALLBACK (on_cancelled), task, NULL);
-  advance (files);
-  return want;
+        = g_cancellable_connect (cancellable, G_CALLBACK (on_cancelled), files, NULL);
+  g_idle_add_full (G_PRIORITY_DEFAULT, advance_later, g_object_ref (files), g_object_unref);
+  return id;
 }
 
 /**
@@ -567,7 +585,28 @@ inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error)
 void
 inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source)
 {
+  Fetch *found = g_hash_table_lookup (files->fetches, GUINT_TO_POINTER (fetch));
+
+  if (!found)
+    return;
   remember_source (files, source);
-  inf_fetch_plan_offer (files->plan, fetch, inf_endpoint_get_peer_id (source));
+  inf_fetch_plan_offer (files->plan, found->want, inf_endpoint_get_peer_id (source));
+  g_ptr_array_add (found->holders, inf_endpoint_ref (source));
+  for (guint i = 0; i < found->swarms->len; i++)
+    inf_swarm_add_holder (found->swarms->pdata[i], source);
   advance (files);
+}
+
+/**
+ * inf_files_make_resumable:
+ * @files: the service
+ * @fetch: what inf_files_fetch_async() has just given
+ *
+ * Its large objects go on from where such a fetch ended before, in this run of the node or an
+ * earlier one.
+ */
+void
+inf_files_make_resumable (InfFiles *files, guint fetch)
+{
+  ((Fetch *)g_hash_table_lookup (files->fetches, GUINT_TO_POINTER (fetch)))->is_resumable = TRUE;
 }

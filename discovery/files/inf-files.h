@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-fetch-plan.h"
-#include "discovery/link/inf-links.h"
+#include "discovery/files/inf-file-server.h"
 
 #include <gio/gio.h>
 
@@ -13,8 +13,9 @@ G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
 /**
  * InfFiles:
  *
- * Moves objects between peers: inf-fetch-plan.h says what is asked of whom, this does it, for
- * whoever needs objects. Gives others what the store has.
+ * Moves objects between peers, for whoever needs them: small ones many at a time
+ * (inf-fetch-plan.h), large ones in chunks (swarm/). Gives others what they may have
+ * (inf-file-server.h).
  */
 
 /**
@@ -26,12 +27,29 @@ G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
  */
 typedef void (*InfFilesProgressFunc) (const InfMovement *movement, gpointer user_data);
 
-/* Whether a peer's release sends one object for a request, without holes. */
-typedef gboolean (*InfFilesIsEarly) (const InfPeerId *peer_id, gpointer user_data);
+/**
+ * InfFilesOwner:
+ * @traffic: the owner's limits; %NULL: none
+ * @is_shared: asked until the links are stopped; %NULL: everything is
+ * @is_shared_data: for that
+ * @locate: gives (transfer full) (nullable) where a member is; %NULL: there are no fellows
+ * @is_early: whether a member knows no chunks, and is asked for bare objects; %NULL: nobody
+ * does
+ * @locate_data: for these two
+ * @destroy: (nullable): for @locate_data
+ */
+typedef struct
+{
+  InfTraffic *traffic;
+  InfFileIsShared is_shared;
+  gpointer is_shared_data;
+  InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
+  gboolean (*is_early) (const InfPeerId *peer_id, gpointer user_data);
+  gpointer locate_data;
+  GDestroyNotify destroy;
+} InfFilesOwner;
 
-InfFiles *inf_files_new (InfLinks *links, InfStore *store);
-void inf_files_set_is_early (InfFiles *files, InfFilesIsEarly is_early, gpointer user_data,
-                             GDestroyNotify destroy);
+InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner);
 
 guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
                              guint n_objects, GCancellable *cancellable,
@@ -39,7 +57,9 @@ guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObje
                              GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error);
 void inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source);
+void inf_files_make_resumable (InfFiles *files, guint fetch);
 
+InfTraffic *inf_files_get_traffic (InfFiles *files);
 gint64 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id);
 
 G_END_DECLS

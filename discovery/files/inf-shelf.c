@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-store-private.h"
 
 #include <string.h>
 
@@ -31,7 +32,7 @@ file_free (gpointer data)
   g_free (file);
 }
 
-static void
+static InfShelfFile *
 insert (InfShelf *shelf, const InfObjectId *id, const char *name, gint64 added_unix_us)
 {
   InfShelfFile *file = g_new0 (InfShelfFile, 1);
@@ -43,6 +44,7 @@ insert (InfShelf *shelf, const InfObjectId *id, const char *name, gint64 added_u
   file->name = g_strdup (name);
   file->added_unix_us = added_unix_us;
   g_hash_table_replace (shelf->files, &file->id, file);
+  return file;
 }
 
 static gboolean
@@ -115,6 +117,8 @@ save (InfShelf *shelf, GError **error)
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
       const InfShelfFile *file = value;
+      if (file->is_in_folder)
+        continue;
       g_variant_builder_add (&builder, "(@aysx)",
                              inf_wire_variant_from_data (file->id.bytes, sizeof file->id.bytes),
                              file->name, file->added_unix_us);
@@ -227,6 +231,8 @@ inf_shelf_put (InfShelf *shelf, const InfObjectId *id, const char *name, gint64 
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no file can be called “%s”", name);
       return FALSE;
     }
+  if (present && inf_store_owns (shelf->store, id))
+    present->is_in_folder = FALSE;
   if (present && *name)
     {
       g_free (present->name);
@@ -276,6 +282,13 @@ inf_shelf_take (InfShelf *shelf, const InfObjectId *id, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such file was added here");
       return FALSE;
     }
+  if (file->is_in_folder)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
+                   "“%s” is shared where it lies; move it away, or use “infinity files unshare”",
+                   name);
+      return FALSE;
+    }
   inf_store_look (shelf->store, id, &object);
   if (object.n_pins > 1)
     {
@@ -293,6 +306,36 @@ inf_shelf_take (InfShelf *shelf, const InfObjectId *id, GError **error)
   tell (shelf, &(InfShelfFile){ .id = *id, .name = name }, FALSE);
   inf_store_unpin (shelf->store, id);
   return TRUE;
+}
+
+/* Puts a shared folder's file on the shelf, without writing it down; @name has to be safe. */
+void
+inf_shelf_show (InfShelf *shelf, const InfObjectId *id, const char *name, gint64 added_unix_us)
+{
+  const InfShelfFile *present = inf_shelf_look (shelf, id);
+
+  if (present && (!present->is_in_folder || g_str_equal (present->name, name)))
+    return;
+  if (!present)
+    inf_store_pin (shelf->store, id);
+  InfShelfFile *file = insert (shelf, id, name, added_unix_us);
+  file->is_in_folder = TRUE;
+  tell (shelf, file, TRUE);
+  inf_store_tell (shelf->store, id, TRUE);
+}
+
+/* Takes it off again, unless the owner has added it as well. */
+void
+inf_shelf_hide (InfShelf *shelf, const InfObjectId *id)
+{
+  InfShelfFile *file = g_hash_table_lookup (shelf->files, id);
+
+  if (!file || !file->is_in_folder)
+    return;
+  g_hash_table_steal (shelf->files, id);
+  tell (shelf, file, FALSE);
+  inf_store_unpin (shelf->store, id);
+  file_free (file);
 }
 
 /**

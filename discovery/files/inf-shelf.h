@@ -21,6 +21,7 @@ typedef struct _InfShelf InfShelf;
  * @name: what it is called
  * @size_bytes: its length
  * @added_unix_us: when it was put here
+ * @is_in_folder: whether it is here only as long as a shared folder has it
  */
 typedef struct
 {
@@ -28,6 +29,7 @@ typedef struct
   char *name;
   guint64 size_bytes;
   gint64 added_unix_us;
+  gboolean is_in_folder;
 } InfShelfFile;
 
 /**
@@ -43,6 +45,9 @@ void inf_shelf_free (InfShelf *shelf);
 gboolean inf_shelf_put (InfShelf *shelf, const InfObjectId *id, const char *name,
                         gint64 added_unix_us, GError **error);
 gboolean inf_shelf_take (InfShelf *shelf, const InfObjectId *id, GError **error);
+void inf_shelf_show (InfShelf *shelf, const InfObjectId *id, const char *name,
+                     gint64 added_unix_us);
+void inf_shelf_hide (InfShelf *shelf, const InfObjectId *id);
 
 void inf_shelf_set_changed (InfShelf *shelf, InfShelfChanged changed, gpointer user_data);
 GPtrArray *inf_shelf_list (InfShelf *shelf);

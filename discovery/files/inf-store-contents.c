@@ -8,11 +8,13 @@
 #include <glib/gstdio.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* What a store holds, for who looks at it or takes something out of it. */
 
+#define KEEP_PARTIAL_S (7 * 24 * 3600)
 #define HEX_LENGTH (2 * INF_SHA256_SIZE_BYTES)
 
 typedef struct
@@ -93,7 +95,7 @@ inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject *ret_obje
   g_autofree char *path = inf_store_get_path (store, id);
   struct stat info;
 
-  if (lstat (path, &info) != 0 || !S_ISREG (info.st_mode))
+  if (stat (path, &info) != 0 || !inf_store_is_current (path, &info))
     return FALSE;
   ret_object->id = *id;
   ret_object->size_bytes = (guint64)info.st_size;
@@ -103,23 +105,29 @@ inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject *ret_obje
   return TRUE;
 }
 
-static void
-list_folder (InfStore *store, const char *first, GArray *objects)
+/* Returns: (transfer full) (element-type InfObjectId): all names, also of references that lead
+ * nowhere */
+static GArray *
+list_ids (InfStore *store)
 {
-  g_autofree char *path = g_build_filename (store->dir, first, NULL);
-  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
-  const char *rest;
+  GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
 
-  while (dir && (rest = g_dir_read_name (dir)))
+  for (guint first = 0; first <= G_MAXUINT8; first++)
     {
-      g_autofree char *hex = g_strconcat (first, rest, NULL);
-      InfStoreObject object;
-      InfObjectId id;
+      g_autofree char *path = g_strdup_printf ("%s/%02x", store->dir, first);
+      g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+      const char *rest;
 
-      if (strlen (hex) == HEX_LENGTH && inf_sha256_from_hex (hex, id.bytes)
-          && inf_store_look (store, &id, &object))
-        g_array_append_val (objects, object);
+      while (dir && (rest = g_dir_read_name (dir)))
+        {
+          g_autofree char *hex = g_strdup_printf ("%02x%s", first, rest);
+          InfObjectId id;
+
+          if (strlen (hex) == HEX_LENGTH && inf_sha256_from_hex (hex, id.bytes))
+            g_array_append_val (ids, id);
+        }
     }
+  return ids;
 }
 
 /**
@@ -132,12 +140,12 @@ GArray *
 inf_store_list (InfStore *store)
 {
   GArray *objects = g_array_new (FALSE, FALSE, sizeof (InfStoreObject));
-  g_autoptr (GDir) dir = g_dir_open (store->dir, 0, NULL);
-  const char *name;
+  g_autoptr (GArray) ids = list_ids (store);
+  InfStoreObject object;
 
-  while (dir && (name = g_dir_read_name (dir)))
-    if (strlen (name) == 2)
-      list_folder (store, name, objects);
+  for (guint i = 0; i < ids->len; i++)
+    if (inf_store_look (store, &g_array_index (ids, InfObjectId, i), &object))
+      g_array_append_val (objects, object);
   return objects;
 }
 
@@ -172,6 +180,54 @@ inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **erro
   return is_gone;
 }
 
+/* Returns: (transfer full): where what has come of an object waits for a transfer to go on */
+char *
+inf_store_get_partial_path (InfStore *store, const InfObject *object)
+{
+  g_autofree char *dir = g_build_filename (store->dir, "partial", NULL);
+  g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
+
+  g_mkdir (dir, 0700);
+  return g_strdup_printf ("%s/%s-%" G_GUINT64_FORMAT, dir, hex, object->size_bytes);
+}
+
+/* Of those that no transfer has locked, removes the one that was written least recently: if that
+ * was before @before_unix_s, and all of them together would free @lacking_bytes. */
+gboolean
+inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes)
+{
+  g_autofree char *dir_path = g_build_filename (store->dir, "partial", NULL);
+  g_autoptr (GDir) dir = g_dir_open (dir_path, 0, NULL);
+  g_autofree char *oldest = NULL;
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename (dir_path, name, NULL);
+      int fd
+          = g_str_has_suffix (name, INF_STORE_NOTE_SUFFIX) ? -1 : open (path, O_RDONLY | O_CLOEXEC);
+      struct stat info;
+
+      if (fd < 0)
+        continue;
+      gboolean is_idle = flock (fd, LOCK_EX | LOCK_NB) == 0 && fstat (fd, &info) == 0;
+      if (is_idle)
+        lacking_bytes -= MIN (lacking_bytes, (guint64)info.st_blocks * 512);
+      if (is_idle && info.st_mtime < before_unix_s)
+        {
+          before_unix_s = info.st_mtime;
+          g_free (oldest);
+          oldest = g_steal_pointer (&path);
+        }
+      close (fd);
+    }
+  if (!oldest || lacking_bytes > 0)
+    return FALSE;
+  g_autofree char *note = g_strconcat (oldest, INF_STORE_NOTE_SUFFIX, NULL);
+  g_unlink (note);
+  return g_unlink (oldest) == 0;
+}
+
 static gpointer
 remove_in_thread (gpointer data)
 {
@@ -192,21 +248,21 @@ remove_in_thread (gpointer data)
 void
 inf_store_sweep (InfStore *store)
 {
-  g_autoptr (GArray) objects = inf_store_list (store);
+  g_autoptr (GArray) ids = list_ids (store);
   GPtrArray *paths = g_ptr_array_new_with_free_func (g_free);
 
-  for (guint i = 0; i < objects->len; i++)
+  g_mutex_lock (&store->lock);
+  for (guint i = 0; i < ids->len; i++)
     {
-      const InfStoreObject *object = &g_array_index (objects, InfStoreObject, i);
-      g_autofree char *path = inf_store_get_path (store, &object->id);
-      g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
-      char *aside = g_build_filename (store->tmp_dir, hex, NULL);
-
-      if (object->n_pins == 0 && g_rename (path, aside) == 0)
+      const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
+      char *aside
+          = g_hash_table_contains (store->pins, id) ? NULL : inf_store_set_aside_locked (store, id);
+      if (aside)
         g_ptr_array_add (paths, aside);
-      else
-        g_free (aside);
     }
+  g_mutex_unlock (&store->lock);
+  while (inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - KEEP_PARTIAL_S, 0))
+    ;
   g_thread_unref (g_thread_new ("sweep", remove_in_thread, paths));
 }
 
@@ -257,7 +313,8 @@ gboolean
 inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCopy *copy,
                 GError **error)
 {
-  g_autofree char *temporary = g_strconcat (path, ".XXXXXX", NULL);
+  g_autofree char *folder = g_path_get_dirname (path);
+  g_autofree char *temporary = g_build_filename (folder, ".infinity-XXXXXX", NULL);
   guint64 size_bytes;
   int from, to;
   gboolean ok;

@@ -1,10 +1,27 @@
 #include "discovery/files/inf-store-pins.h"
 
+#include "discovery/files/inf-store-private.h"
+
 struct _InfStorePins
 {
   InfStore *store;
-  GArray *ids; /* of InfObjectId */
+  GArray *ids;          /* of InfObjectId */
+  GHashTable *grantees; /* a set of InfPeerId; NULL before the first */
+  GHashTable *granted;  /* a set of InfObjectId: the first of @ids */
+  guint n_granted;
 };
+
+static void
+revoke_grants (InfStorePins *pins)
+{
+  if (!pins->grantees)
+    return;
+  g_mutex_lock (&pins->store->lock);
+  g_ptr_array_remove_fast (pins->store->grants, pins);
+  g_mutex_unlock (&pins->store->lock);
+  g_hash_table_unref (pins->grantees);
+  g_hash_table_unref (pins->granted);
+}
 
 InfStorePins *
 inf_store_pins_new (InfStore *store)
@@ -25,6 +42,7 @@ inf_store_pins_free (InfStorePins *pins)
 {
   if (!pins)
     return;
+  revoke_grants (pins);
   inf_store_unpin_all (pins->store, pins->ids);
   inf_store_unref (pins->store);
   g_free (pins);
@@ -37,6 +55,7 @@ inf_store_pins_free (InfStorePins *pins)
 void
 inf_store_pins_leave (InfStorePins *pins)
 {
+  revoke_grants (pins);
   g_array_unref (pins->ids);
   inf_store_unref (pins->store);
   g_free (pins);
@@ -57,10 +76,49 @@ inf_store_pins_add (InfStorePins *pins, const InfObjectId *id)
 /**
  * inf_store_pins_take:
  * @pins: what somebody needs
- * @id: an object that is pinned for the caller: inf_store_add_fd() does that
+ * @id: an object that is pinned for the caller: inf_store_add_file() does that
  */
 void
 inf_store_pins_take (InfStorePins *pins, const InfObjectId *id)
 {
   g_array_append_val (pins->ids, *id);
+}
+
+/**
+ * inf_store_pins_grant:
+ * @pins: what somebody needs
+ * @peer_id: who may fetch the objects that it has now, though they are not shared, until @pins is
+ * freed
+ */
+void
+inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&pins->store->lock);
+
+  if (!pins->grantees)
+    {
+      pins->grantees = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+      pins->granted = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
+      g_ptr_array_add (pins->store->grants, pins);
+    }
+  for (; pins->n_granted < pins->ids->len; pins->n_granted++)
+    g_hash_table_add (
+        pins->granted,
+        g_memdup2 (&g_array_index (pins->ids, InfObjectId, pins->n_granted), sizeof (InfObjectId)));
+  g_hash_table_add (pins->grantees, inf_peer_id_copy (peer_id));
+}
+
+gboolean
+inf_store_is_granted (InfStore *store, const InfObjectId *id, const InfPeerId *peer_id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  for (guint i = 0; i < store->grants->len; i++)
+    {
+      const InfStorePins *pins = store->grants->pdata[i];
+      if (g_hash_table_contains (pins->grantees, peer_id)
+          && g_hash_table_contains (pins->granted, id))
+        return TRUE;
+    }
+  return FALSE;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
+#include "discovery/identity/inf-peer-id.h"
 
 G_BEGIN_DECLS
 
@@ -17,6 +18,9 @@ void inf_store_pins_leave (InfStorePins *pins);
 
 void inf_store_pins_add (InfStorePins *pins, const InfObjectId *id);
 void inf_store_pins_take (InfStorePins *pins, const InfObjectId *id);
+
+void inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id);
+gboolean inf_store_is_granted (InfStore *store, const InfObjectId *id, const InfPeerId *peer_id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStorePins, inf_store_pins_free)
 

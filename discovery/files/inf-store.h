@@ -31,6 +31,7 @@ typedef struct
 
 guint inf_object_id_hash (gconstpointer key);
 gboolean inf_object_id_equal (gconstpointer a, gconstpointer b);
+gboolean inf_object_equal (gconstpointer a, gconstpointer b);
 
 typedef struct _InfStore InfStore;
 
@@ -67,6 +68,10 @@ gboolean inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, I
 gboolean inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError **error);
 gboolean inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
                                guint64 *ret_size_bytes, GError **error);
+gboolean inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy,
+                                  InfObjectId *ret_id, GError **error);
+gboolean inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError **error);
+GBytes *inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **error);
 gboolean inf_store_make_lasting (InfStore *store, const InfObjectId *id, GError **error);
 
 void inf_store_pin (InfStore *store, const InfObjectId *id);
@@ -74,11 +79,15 @@ void inf_store_unpin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin_all (InfStore *store, GArray *ids);
 void inf_store_sweep (InfStore *store);
 
-/* For who writes an object itself: inf-download.c */
+/* For who writes an object itself: inf-download.c, swarm/inf-partial.c */
+#define INF_STORE_NOTE_SUFFIX ".note"
+char *inf_store_get_partial_path (InfStore *store, const InfObject *object);
+void inf_store_doubt (InfStore *store, const InfObjectId *id);
 gboolean inf_store_has_room (InfStore *store, guint64 size_bytes, guint64 data_bytes,
                              GError **error);
 int inf_store_create_temporary (InfStore *store, char **ret_path, GError **error);
-gboolean inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GError **error);
+gboolean inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *list,
+                          GError **error);
 void inf_store_discard (InfStore *store, char *path);
 
 void inf_store_set_changed (InfStore *store, InfStoreChanged changed, gpointer user_data);
@@ -88,6 +97,7 @@ gboolean inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GErr
 gboolean inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCopy *copy,
                          GError **error);
 gboolean inf_store_has (InfStore *store, const InfObjectId *id);
+gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                               GError **error);
 int inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,

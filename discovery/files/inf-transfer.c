@@ -3,7 +3,8 @@
 const char *
 inf_transfer_state_to_text (InfTransferState state)
 {
-  static const char *const texts[] = { "looking", "fetching", "done", "failed", "cancelled" };
+  static const char *const texts[]
+      = { "offered", "looking", "fetching", "done", "failed", "cancelled" };
 
   return texts[state];
 }

@@ -7,6 +7,7 @@ G_BEGIN_DECLS
 
 /**
  * InfTransferState:
+ * @INF_TRANSFER_OFFERED: a peer wants to send it, and this node's owner has not answered
  * @INF_TRANSFER_LOOKING: peers are asked
  * @INF_TRANSFER_FETCHING: one that has it sends it, or it is being saved
  * @INF_TRANSFER_DONE: it is here, and saved
@@ -15,6 +16,7 @@ G_BEGIN_DECLS
  */
 typedef enum
 {
+  INF_TRANSFER_OFFERED,
   INF_TRANSFER_LOOKING,
   INF_TRANSFER_FETCHING,
   INF_TRANSFER_DONE,
@@ -30,6 +32,7 @@ typedef enum
  * @size_bytes: of it all; 0 while unknown
  * @got_bytes: so far
  * @rate: bytes a second, now
+ * @n_sources: how many send it now
  * @from: the name of the peer that sends it, or most of it; "" before
  * @state: where it stands
  * @message: (nullable): why it failed
@@ -47,6 +50,7 @@ typedef struct
   guint64 size_bytes;
   guint64 got_bytes;
   guint64 rate;
+  guint n_sources;
   char *from;
   InfTransferState state;
   char *message;

@@ -14,12 +14,16 @@
  * asked first, and all the others when none of those gives it, or not fast enough; a number at a
  * time. Whoever says yes is a source for the fetch, which sees to it that the best of them is used.
  * A peer that lies about the length is in nobody's way: each length is a fetch of its own, and the
- * hash decides. */
+ * hash decides.
+ *
+ * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched from that
+ * peer alone. */
 
 #define ASKED_AT_ONCE 32
 #define FIND_TIMEOUT_MS 5000
 #define MAX_ENDED 50
 #define MAX_LENGTHS 4
+#define MAX_OFFERS_OF_ONE 8
 
 /* A peer that says that it has the file, and what it calls it. */
 typedef struct
@@ -42,6 +46,9 @@ typedef struct
   gint64 fetching_since_us; /* when somebody was found who has it */
   InfCopy *saving;          /* NULL unless it is here and being kept */
   gboolean has_own_name;    /* its owner gave it */
+  InfLinkCall *offer;       /* of who sends it, answered at the end; NULL where nobody does */
+  InfTransferPeer *sender;  /* NULL once the offer is accepted */
+  GSource *offer_watch;
 } Work;
 
 typedef struct
@@ -99,6 +106,7 @@ work_clear (gpointer data)
   g_clear_pointer (&work->sources, g_ptr_array_unref);
   g_clear_pointer (&work->attempts, g_ptr_array_unref);
   g_clear_pointer (&work->saving, inf_copy_unref);
+  inf_transfer_peer_free (work->sender);
   g_free (work->told.name);
   g_free (work->told.from);
   g_free (work->told.message);
@@ -197,16 +205,36 @@ forget_old (InfTransfers *self)
 }
 
 static void
+answer_offer (Work *work, InfTransferState state)
+{
+  InfLinkCall *call = g_steal_pointer (&work->offer);
+  g_autoptr (GError) error = g_error_new_literal (
+      INF_ERROR, INF_ERROR_REFUSED,
+      state == INF_TRANSFER_CANCELLED ? "the file was declined"
+                                      : "the file did not arrive; its receiver is told why");
+
+  g_source_destroy (work->offer_watch);
+  g_source_unref (work->offer_watch);
+  if (state == INF_TRANSFER_DONE)
+    inf_link_call_return (call, NULL);
+  else
+    inf_link_call_return_error (call, error);
+}
+
+static void
 end (Work *work, InfTransferState state, const char *message)
 {
   g_autoptr (InfTransfers) self = g_object_ref (work->transfers);
 
+  if (work->offer)
+    answer_offer (work, state);
   work->told.state = state;
   g_free (work->told.message);
   work->told.message = g_strdup (message);
   work->told.ended_unix_us = g_get_real_time ();
   g_cancellable_cancel (work->cancellable);
-  inf_store_unpin (self->store, &work->told.object);
+  if (!work->sender)
+    inf_store_unpin (self->store, &work->told.object);
   tell (work);
   forget_old (self);
 }
@@ -262,8 +290,13 @@ keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 {
   Work *work = task_data;
   GError *error = NULL;
+  guint64 size_bytes;
+  /* hashes what has lain on the disk since an earlier run */
+  int fd = inf_store_open_object (work->transfers->store, &work->told.object, &size_bytes, &error);
 
-  if (inf_store_make_lasting (work->transfers->store, &work->told.object, &error))
+  if (fd >= 0)
+    close (fd);
+  if (fd >= 0 && inf_store_make_lasting (work->transfers->store, &work->told.object, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -299,7 +332,10 @@ arrive (Work *work)
     work->told.size_bytes = work->told.got_bytes = object.size_bytes;
   tell (work);
   work->saving = inf_copy_new ();
-  in_thread (work, keep_in_thread, on_kept);
+  if (work->offer)
+    in_thread (work, save_in_thread, on_saved);
+  else
+    in_thread (work, keep_in_thread, on_kept);
 }
 
 static void
@@ -319,6 +355,7 @@ on_progress (const InfMovement *movement, gpointer user_data)
 {
   Attempt *attempt = user_data;
   Work *work = attempt->work;
+  g_autoptr (GError) error = NULL;
 
   attempt->got_bytes = movement->got_bytes;
   for (guint i = 0; i < work->attempts->len; i++)
@@ -326,6 +363,13 @@ on_progress (const InfMovement *movement, gpointer user_data)
       return;
   if (has_ended (work) || work->saving)
     return;
+  if (movement->got_bytes < attempt->size_bytes
+      && !inf_traffic_check_month (inf_files_get_traffic (work->transfers->files), &error))
+    {
+      end (work, INF_TRANSFER_FAILED, error->message);
+      return;
+    }
+  work->told.n_sources = movement->n_sources;
   work->told.size_bytes = attempt->size_bytes;
   work->told.got_bytes = movement->got_bytes;
   work->told.rate = movement->rate;
@@ -358,8 +402,9 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     arrive (work);
   else if (!has_ended (work) && !work->saving)
     {
-      g_free (work->told.message);
-      work->told.message = g_strdup_printf ("%s: %s", work->told.from, error->message);
+      /* the first reason is the telling one: who sent wrong bytes has dropped the file by now */
+      if (!work->told.message)
+        work->told.message = g_strdup_printf ("%s: %s", work->told.from, error->message);
       look_on (work);
     }
   work_release (work);
@@ -401,6 +446,7 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   tell (work);
   attempt->fetch = inf_files_fetch_async (files, peer->endpoint, &object, 1, work->cancellable,
                                           on_progress, attempt, on_fetched, attempt);
+  inf_files_make_resumable (files, attempt->fetch);
 }
 
 typedef struct
@@ -504,13 +550,33 @@ check_request (InfTransfers *self, const char *name, const char *to, GError **er
   else if (to && !g_path_is_absolute (to))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no absolute path", to);
   else if (to && g_file_test (to, G_FILE_TEST_EXISTS))
-    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s exists already", to);
+    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s exists already; choose another place", to);
   else if (!self->links)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                          "this node is not connected to its grid");
   else
-    return TRUE;
+    return inf_traffic_check_month (inf_files_get_traffic (self->files), error);
   return FALSE;
+}
+
+static Work *
+add_work (InfTransfers *transfers, const InfObjectId *object, const char *name)
+{
+  Work *work = g_rc_box_new0 (Work);
+
+  work->transfers = transfers;
+  work->cancellable = g_cancellable_new ();
+  work->to_ask = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_transfer_peer_free);
+  work->sources = g_ptr_array_new_with_free_func (source_free);
+  work->attempts = g_ptr_array_new ();
+  work->has_own_name = *name != '\0';
+  work->told.id = ++transfers->last_id;
+  work->told.object = *object;
+  work->told.name = g_strdup (name);
+  work->told.from = g_strdup ("");
+  work->told.began_unix_us = g_get_real_time ();
+  g_ptr_array_add (transfers->works, work);
+  return work;
 }
 
 /**
@@ -532,22 +598,11 @@ inf_transfers_begin (InfTransfers *transfers, const InfObjectId *object, const c
 
   if (!check_request (transfers, name, to, error))
     return NULL;
-  work = g_rc_box_new0 (Work);
-  work->transfers = transfers;
-  work->cancellable = g_cancellable_new ();
-  work->to_ask = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_transfer_peer_free);
-  work->sources = g_ptr_array_new_with_free_func (source_free);
-  work->attempts = g_ptr_array_new ();
-  work->has_own_name = *name != '\0';
-  work->told.id = ++transfers->last_id;
-  work->told.object = *object;
-  work->told.name = g_strdup (name);
-  work->told.from = g_strdup ("");
+  work = add_work (transfers, object, name);
+  work->told.state = INF_TRANSFER_LOOKING;
   work->told.to = g_strdup (to);
-  work->told.began_unix_us = g_get_real_time ();
   /* whoever else lets go of it meanwhile does not take it along */
   inf_store_pin (transfers->store, object);
-  g_ptr_array_add (transfers->works, work);
   tell (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
   return &work->told;
@@ -644,6 +699,96 @@ on_asked (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, reply);
 }
 
+static gboolean
+on_offer_withdrawn (GCancellable *cancellable, gpointer user_data)
+{
+  Work *work = user_data;
+
+  if (!work->saving)
+    end (work, INF_TRANSFER_FAILED, "its sender has given up");
+  return G_SOURCE_REMOVE;
+}
+
+static InfTransferPeer *
+admit_sender (InfTransfers *self, const InfPeerId *peer_id, GError **error)
+{
+  g_autoptr (GPtrArray) peers = self->links ? self->peers (self->peers_data) : g_ptr_array_new ();
+  guint n_offers = 0;
+
+  for (guint i = 0; i < self->works->len; i++)
+    {
+      const Work *work = self->works->pdata[i];
+      n_offers
+          += work->offer && inf_peer_id_equal (inf_link_call_get_peer_id (work->offer), peer_id);
+    }
+  for (guint i = 0; i < peers->len && n_offers < MAX_OFFERS_OF_ONE; i++)
+    if (inf_peer_id_equal (
+            inf_endpoint_get_peer_id (((InfTransferPeer *)peers->pdata[i])->endpoint), peer_id))
+      return g_ptr_array_steal_index (peers, i);
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
+                       "no more files of yours are taken now; try again later");
+  return NULL;
+}
+
+static void
+on_offered (InfLinkCall *call, gpointer user_data)
+{
+  InfTransfers *self = user_data;
+  g_autoptr (GError) error = NULL;
+  InfTransferPeer *sender;
+  InfFileFound found;
+  InfObjectId id;
+
+  if (!inf_file_offer_decode (&id, &found, inf_link_call_get_request (call), &error)
+      || !(sender = admit_sender (self, inf_link_call_get_peer_id (call), &error)))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  Work *work = add_work (self, &id, found.name);
+  work->told.state = INF_TRANSFER_OFFERED;
+  work->told.size_bytes = found.size_bytes;
+  set_source (work, &(Source){ sender, found });
+  work->asks_all = TRUE; /* so nobody else is asked */
+  work->sender = sender;
+  work->offer = call;
+  work->offer_watch = g_cancellable_source_new (inf_link_call_get_cancellable (call));
+  g_source_set_callback (work->offer_watch, G_SOURCE_FUNC (on_offer_withdrawn), work, NULL);
+  g_source_attach (work->offer_watch, NULL);
+  tell (work);
+}
+
+/**
+ * inf_transfers_accept:
+ * @transfers: transfers
+ * @id: one that is offered
+ * @to: the absolute path that it is saved to, or a folder for it
+ * @error: #INF_ERROR_NOT_FOUND, and as of inf_transfers_begin()
+ */
+gboolean
+inf_transfers_accept (InfTransfers *transfers, guint id, const char *to, GError **error)
+{
+  for (guint i = 0; i < transfers->works->len; i++)
+    {
+      Work *work = transfers->works->pdata[i];
+      if (work->told.id != id || work->told.state != INF_TRANSFER_OFFERED)
+        continue;
+      g_autofree char *path = g_file_test (to, G_FILE_TEST_IS_DIR)
+                                  ? g_build_filename (to, work->told.name, NULL)
+                                  : g_strdup (to);
+      if (!check_request (transfers, "", path, error))
+        return FALSE;
+      work->told.to = g_steal_pointer (&path);
+      inf_store_pin (transfers->store, &work->told.object);
+      add_source (work, g_steal_pointer (&work->sender),
+                  &(InfFileFound){ .size_bytes = work->told.size_bytes });
+      return TRUE;
+    }
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+               "no such file is offered; “infinity files transfers” lists those that are");
+  return FALSE;
+}
+
 /**
  * inf_transfers_open:
  * @transfers: transfers, closed
@@ -662,6 +807,8 @@ inf_transfers_open (InfTransfers *transfers, InfLinks *links, InfFiles *files,
   transfers->files = files;
   transfers->peers = peers;
   transfers->peers_data = user_data;
+  inf_links_add_method (links, INF_METHOD_FILES_OFFER, INF_LINK_METHOD_MEMBERS, on_offered,
+                        transfers, NULL);
   inf_links_add_method (links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS, on_asked, transfers,
                         NULL);
 }

@@ -19,9 +19,9 @@ G_DECLARE_FINAL_TYPE (InfTransfers, inf_transfers, INF, TRANSFERS, GObject)
 /**
  * InfTransfers:
  *
- * Fetches files by their hash alone: asks the peers that are there who has one, takes it from the
- * first that does, and from another when that one fails. Answers the others when they ask. What
- * arrives is put on the shelf.
+ * Fetches files by their hash alone: asks the peers that are there who has one, and takes it from
+ * those that do. Answers the others when they ask. What arrives is put on the shelf, unless it was
+ * offered to this node's owner alone.
  *
  * Signals:
  * `changed` (const InfTransfer *): new, further, or ended
@@ -37,6 +37,7 @@ void inf_transfers_close (InfTransfers *transfers, const char *why);
 const InfTransfer *inf_transfers_begin (InfTransfers *transfers, const InfObjectId *object,
                                         const char *name, const char *to, GError **error);
 void inf_transfers_suggest (InfTransfers *transfers, guint id, InfTransferPeer *peer);
+gboolean inf_transfers_accept (InfTransfers *transfers, guint id, const char *to, GError **error);
 gboolean inf_transfers_cancel (InfTransfers *transfers, guint id, GError **error);
 GPtrArray *inf_transfers_list (InfTransfers *transfers);
 

@@ -24,8 +24,11 @@ struct _InfUpload
 {
   gatomicrefcount ref_count;
   InfStore *store;
+  InfTraffic *traffic;
   GArray *ids; /* of InfObjectId */
+  const InfObjectId *sending;
   gboolean is_bare;
+  gboolean ends_with_month;
   int fd;
   guint8 *buffer; /* what goes before all else */
   gsize n_buffered;
@@ -38,6 +41,7 @@ inf_upload_unref (InfUpload *upload)
 {
   if (!upload || !g_atomic_ref_count_dec (&upload->ref_count))
     return;
+  inf_traffic_unref (upload->traffic);
   inf_store_unref (upload->store);
   g_array_unref (upload->ids);
   g_free (upload->buffer);
@@ -57,12 +61,14 @@ flush (InfUpload *self)
 
   while (self->n_buffered > 0)
     {
-      gssize n = write (self->fd, data, self->n_buffered);
+      gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_UP);
+      gssize n = write (self->fd, data, MIN (self->n_buffered, portion));
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
         return FALSE;
       note_movement (self);
+      inf_traffic_pace (self->traffic, INF_TRAFFIC_UP, (gsize)n);
       data += n;
       self->n_buffered -= (gsize)n;
     }
@@ -116,13 +122,19 @@ send_data (InfUpload *self, int from_fd, guint64 begin, guint64 end)
     return FALSE;
   while ((guint64)offset < end)
     {
+      /* the open file may be the owner's own, and no longer shared, or changed */
+      if (!inf_store_has (self->store, self->sending)
+          || (self->ends_with_month && !inf_traffic_check_month (self->traffic, NULL)))
+        return FALSE;
+      gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_UP);
       gssize n = splice (from_fd, &offset, self->fd, NULL,
-                         (gsize)MIN (end - (guint64)offset, PIPE_SIZE_BYTES), SPLICE_F_MORE);
+                         (gsize)MIN (end - (guint64)offset, portion), SPLICE_F_MORE);
       if (n < 0 && errno == EINTR)
         continue;
       if (n <= 0)
         return FALSE;
       note_movement (self);
+      inf_traffic_pace (self->traffic, INF_TRAFFIC_UP, (gsize)n);
     }
   return TRUE;
 }
@@ -144,23 +156,12 @@ send_parts (InfUpload *self, int from_fd)
   return TRUE;
 }
 
-static guint64
-count_data (int fd)
-{
-  guint64 offset = 0, end, data_bytes = 0;
-  gboolean is_hole;
-
-  for (; inf_sparse_next (fd, offset, &end, &is_hole); offset = end)
-    data_bytes += is_hole ? 0 : end - offset;
-  return data_bytes;
-}
-
 static gboolean
 send_framed (InfUpload *self, int from_fd, guint64 size_bytes)
 {
   guint8 head[INF_OBJECT_STREAM_HEAD_BYTES];
 
-  inf_object_stream_write_head (head, size_bytes, count_data (from_fd));
+  inf_object_stream_write_head (head, size_bytes, inf_sparse_count_data (from_fd));
   return send_number (self, head, sizeof head) && send_parts (self, from_fd);
 }
 
@@ -180,6 +181,7 @@ send_object (InfUpload *self, const InfObjectId *id)
       inf_object_stream_write_missing (head);
       return send_number (self, head, sizeof head);
     }
+  self->sending = id;
   gboolean is_sent
       = self->is_bare ? send_data (self, fd, 0, size_bytes) : send_framed (self, fd, size_bytes);
   close (fd);
@@ -202,7 +204,7 @@ check_all (InfUpload *self)
 }
 
 static gpointer
-run (gpointer data)
+upload_in_thread (gpointer data)
 {
   InfUpload *self = data;
   sigset_t broken_pipe;
@@ -228,12 +230,14 @@ run (gpointer data)
  * @store: where the objects are
  * @ids: (element-type InfObjectId): which, in this order
  * @is_bare: whether the peer wants the bytes of the only object and nothing else
+ * @ends_with_month: whether it is cut off when the month's bytes are used up
  * @ret_fd: (out) (transfer full): gives what inf-object-stream.c describes, and then ends; to be
  *   closed by whoever wants no more of it
  * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
  */
 InfUpload *
-inf_upload_start (InfStore *store, GArray *ids, gboolean is_bare, int *ret_fd, GError **error)
+inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean is_bare,
+                  gboolean ends_with_month, int *ret_fd, GError **error)
 {
   int fds[2];
 
@@ -246,13 +250,15 @@ inf_upload_start (InfStore *store, GArray *ids, gboolean is_bare, int *ret_fd, G
   InfUpload *upload = g_new0 (InfUpload, 1);
   g_atomic_ref_count_init (&upload->ref_count);
   upload->store = inf_store_ref (store);
+  upload->traffic = inf_traffic_ref (traffic);
   upload->ids = g_array_ref (ids);
   upload->is_bare = is_bare;
+  upload->ends_with_month = ends_with_month;
   upload->fd = fds[1];
   upload->buffer = g_malloc (BUFFER_SIZE_BYTES);
   note_movement (upload);
   g_atomic_ref_count_inc (&upload->ref_count);
-  GThread *thread = g_thread_try_new ("upload", run, upload, error);
+  GThread *thread = g_thread_try_new ("upload", upload_in_thread, upload, error);
   if (!thread)
     {
       close (fds[0]);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
+#include "discovery/files/inf-traffic.h"
 
 G_BEGIN_DECLS
 
@@ -11,8 +12,8 @@ G_BEGIN_DECLS
  */
 typedef struct _InfUpload InfUpload;
 
-InfUpload *inf_upload_start (InfStore *store, GArray *ids, gboolean is_bare, int *ret_fd,
-                             GError **error);
+InfUpload *inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean is_bare,
+                             gboolean ends_with_month, int *ret_fd, GError **error);
 void inf_upload_unref (InfUpload *upload);
 
 gboolean inf_upload_is_over (InfUpload *upload);

@@ -58,7 +58,6 @@ struct _InfLinkPump
 void inf_link_pump_init (InfLinkPump *pump, gboolean is_serving);
 void inf_link_pump_attach (InfLinkPump *pump, const InfSplice *splice, int epoll_fd);
 void inf_link_pump_close (InfLinkPump *pump, gboolean is_abort);
-void inf_splice_close (const InfSplice *splice);
 void inf_splice_reset (const InfSplice *splice);
 
 InfLinkRead inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data,

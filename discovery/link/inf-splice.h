@@ -16,3 +16,5 @@ typedef struct
   int out_fd;
   int err_fd;
 } InfSplice;
+
+void inf_splice_close (const InfSplice *splice);

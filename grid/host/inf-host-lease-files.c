@@ -368,6 +368,7 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->collected, inf_store_pins_free);
   self->collected = g_steal_pointer (&collecting->pins);
+  inf_store_pins_grant (self->collected, inf_endpoint_get_peer_id (self->client));
   g_autoptr (GBytes) reply
       = inf_lease_outputs_encode (&collecting->outputs, self->context->keypair);
   inf_link_call_return (collecting->call, reply);

@@ -303,6 +303,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   InfJobSpec *spec = inf_job_get_spec (self->job);
   InfLeasePrepare prepare;
 
+  inf_store_pins_grant (self->staged->pins, &host->peer_id);
   /* Borrowed throughout: encoding reads it and keeps nothing. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);

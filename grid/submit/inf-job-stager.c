@@ -228,6 +228,9 @@ add_restart_files (Hashing *hashing, const InfJobPart *part, GError **error)
       file->mode = left->mode;
       file->target = g_strdup (left->target);
       file->object = left->object;
+      /* hosts may fetch what is pinned here */
+      if (left->kind == INF_LISTED_FILE)
+        inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
     }
   return outputs != NULL;
 }

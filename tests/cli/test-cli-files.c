@@ -88,7 +88,7 @@ test_get_waits_for_the_end (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Fetch “abcdef” “n” “/tmp/x”"));
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "");
-  inf_cli_assert_contains (run->err->str, "“numbers.txt” is here.");
+  inf_cli_assert_contains (run->err->str, "Saved as ");
   list = inf_cli_run (fixture->dir, "files", "transfers", NULL);
   inf_cli_assert_contains (list->out->str, "numbers.txt");
   inf_cli_assert_contains (list->out->str, "done");

@@ -27,6 +27,11 @@ sim_dep = declare_dependency(
 
 executable('gossip', 'gossip.c', dependencies: sim_dep)
 
+swarm_sim = executable('swarm', 'swarm.c', dependencies: files_dep)
+foreach hosts : ['3', '64']
+  test('swarm-of-' + hosts, swarm_sim, args: [hosts, '1'], suite: 'unit', env: test_env)
+endforeach
+
 foreach name : ['inf-event-queue', 'inf-push-model', 'inf-scenario', 'inf-sim']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: sim_dep),

@@ -53,6 +53,7 @@ system_tests = {
   'inf-refusal': [],
   'inf-run': [],
   'inf-search': [],
+  'inf-sharing': [],
   'inf-sockets': [],
   'inf-suspend': [],
   'inf-table': [],

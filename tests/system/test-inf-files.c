@@ -104,7 +104,7 @@ test_wrong_bytes_are_dropped (void)
   assert_is_the_file (grid, "elm", "got.txt");
   grid_must (grid, "elm", "files", "remove", "numbers.txt", NULL);
   damage (grid, "ash", sha256);
-  grid_refused (grid, 1, "something other than the object", "elm", "files", "get", sha256, NULL);
+  grid_refused (grid, 1, "something other than", "elm", "files", "get", sha256, NULL);
   assert_listed (grid, "elm", sha256, FALSE);
 }
 

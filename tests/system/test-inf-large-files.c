@@ -271,6 +271,26 @@ test_a_trickle_is_passed_over (void)
 }
 
 static void
+test_five_sparse_gibibytes (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "oak", "truncate -s 5G /tmp/hole && echo end >> /tmp/hole", NULL),
+      ==, 0);
+  g_autoptr (GridResult) added = grid_call (grid, "oak", "files", "add", "/tmp/hole", NULL);
+  g_autofree char *sha256 = g_strndup (added->out, 64);
+  set_wire (grid, "elm", 8, 0);
+  grid_must (grid, "elm", "files", "get", "--to", "/tmp/hole", sha256, NULL);
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "elm",
+                      "test $(tail -c +5368709121 /tmp/hole) = end && "
+                      "test $(du -cm $INFINITY_HOME /tmp/hole | tail -1 | cut -f1) -lt 20",
+                      NULL),
+      ==, 0);
+}
+
+static void
 add_tests (void)
 {
   payload = grid_payload ();
@@ -278,6 +298,7 @@ add_tests (void)
     {
       g_test_add_func ("/large-files/three-minutes-each-way", test_three_minutes_each_way);
       g_test_add_func ("/large-files/twenty-thousand-outputs", test_twenty_thousand_outputs);
+      g_test_add_func ("/large-files/five-sparse-gibibytes", test_five_sparse_gibibytes);
       /* fails now and then, see docs/limits.md */
       g_test_add_func ("/large-files/many-small-outputs", test_many_small_outputs);
       return;

@@ -42,7 +42,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->receiver = node_new ();
   fixture->sender_store = make_store (fixture, "sender");
   fixture->receiver_store = make_store (fixture, "receiver");
-  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store);
+  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store, NULL);
   fixture->asked = g_ptr_array_new ();
 }
 
@@ -76,7 +76,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 static InfFiles *
 serve (Fixture *fixture)
 {
-  return inf_files_new (fixture->sender->links, fixture->sender_store);
+  return inf_files_new (fixture->sender->links, fixture->sender_store, NULL);
 }
 
 static void
@@ -362,7 +362,9 @@ test_an_early_release_gets_bare_bytes (Fixture *fixture, gconstpointer data)
   g_autoptr (GAsyncResult) lacking = NULL;
   g_autoptr (GError) error = NULL;
 
-  inf_files_set_is_early (fixture->files, everybody_is_early, NULL, NULL);
+  g_object_unref (fixture->files);
+  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store,
+                                  &(InfFilesOwner){ .is_early = everybody_is_early });
   inf_files_fetch_async (fixture->files, fixture->sender->endpoint, objects, 2, NULL, NULL, NULL,
                          on_result, &result);
   g_assert_true (end (fixture, &result, &error));

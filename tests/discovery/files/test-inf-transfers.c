@@ -62,7 +62,7 @@ open_peer (Fixture *f, guint index)
   peer->store = inf_store_new (objects, &error);
   g_assert_no_error (error);
   peer->shelf = inf_shelf_new (list, peer->store);
-  peer->files = inf_files_new (peer->node->links, peer->store);
+  peer->files = inf_files_new (peer->node->links, peer->store, NULL);
   peer->transfers = inf_transfers_new (peer->store, peer->shelf);
   inf_transfers_open (peer->transfers, peer->node->links, peer->files, list_peers, f);
 }

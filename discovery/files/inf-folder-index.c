@@ -1,0 +1,208 @@
+#include "discovery/files/inf-folder-index.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "discovery/files/inf-file-find-message.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#define KIND 203
+#define TYPE G_VARIANT_TYPE ("(aaya(ayayx))")
+#define MAX_SIZE_BYTES (256 * 1024 * 1024)
+#define MAX_FILES 100000
+/* A scan begins no file after hashing for so long, so that what it has is shared meanwhile. */
+#define SCAN_US (2 * G_USEC_PER_SEC)
+/* A file that changed so recently is still being written, and a further change might not alter its
+ * time. */
+#define SETTLE_US (500 * 1000)
+
+/* Returns: (transfer full): an index without files */
+InfFolderIndex *
+inf_folder_index_new (const char *const *roots)
+{
+  InfFolderIndex *index = g_new0 (InfFolderIndex, 1);
+
+  index->roots = g_strdupv ((char **)roots);
+  index->files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  index->watched = g_ptr_array_new_with_free_func (g_free);
+  return index;
+}
+
+void
+inf_folder_index_free (InfFolderIndex *index)
+{
+  if (!index)
+    return;
+  g_strfreev (index->roots);
+  g_hash_table_unref (index->files);
+  g_ptr_array_unref (index->watched);
+  inf_store_pins_free (index->pins);
+  g_free (index);
+}
+
+GBytes *
+inf_folder_index_encode (const InfFolderIndex *index)
+{
+  GVariantBuilder files = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ayayx)"));
+  GHashTableIter iter;
+  const InfIndexedFile *file;
+  const char *path;
+
+  g_hash_table_iter_init (&iter, index->files);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&path, (gpointer *)&file))
+    g_variant_builder_add (&files, "(^ay@ayx)", path,
+                           inf_wire_variant_from_data (&file->id, sizeof file->id),
+                           file->changed_ns);
+  return inf_wire_encode (KIND, g_variant_new ("(^aaya(ayayx))", index->roots, &files));
+}
+
+/**
+ * inf_folder_index_decode:
+ * @bytes: from the disk
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ *
+ * Returns: (transfer full) (nullable): roots and files, for a scan to go on from
+ */
+InfFolderIndex *
+inf_folder_index_decode (GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (bytes, KIND, TYPE, MAX_SIZE_BYTES, error);
+  g_autoptr (GVariantIter) files = NULL;
+  g_autofree const char **roots = NULL;
+  InfIndexedFile file;
+  const char *path;
+  GVariant *id;
+
+  if (!body)
+    return NULL;
+  g_variant_get (body, "(^a&aya(ayayx))", &roots, &files);
+  for (guint i = 0; roots[i]; i++)
+    if (!g_path_is_absolute (roots[i]) || !g_utf8_validate (roots[i], -1, NULL))
+      {
+        g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                             "a shared folder has no proper path");
+        return NULL;
+      }
+  InfFolderIndex *index = inf_folder_index_new (roots);
+  for (; g_variant_iter_next (files, "(^&ay@ayx)", &path, &id, &file.changed_ns);
+       g_variant_unref (id))
+    if (g_variant_get_size (id) == sizeof file.id)
+      {
+        g_variant_store (id, &file.id);
+        g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (&file, sizeof file));
+      }
+  return index;
+}
+
+typedef struct
+{
+  InfFolderIndex *index;
+  const InfFolderIndex *before;
+  InfStore *store;
+  struct stat private_dir;
+  GPtrArray *to_hash; /* of paths */
+  guint64 to_hash_bytes;
+} Scan;
+
+static gint64
+get_changed_ns (const struct stat *info)
+{
+  return (gint64)info->st_ctim.tv_sec * 1000000000 + info->st_ctim.tv_nsec;
+}
+
+static void
+visit_file (Scan *scan, const char *path, const struct stat *info)
+{
+  const InfIndexedFile *known = g_hash_table_lookup (scan->before->files, path);
+  InfFolderIndex *index = scan->index;
+
+  if (!inf_file_name_is_safe (strrchr (path, '/') + 1)
+      || g_hash_table_size (index->files) + scan->to_hash->len >= MAX_FILES)
+    index->n_left_out++;
+  else if (known && known->changed_ns == get_changed_ns (info)
+           && inf_store_has (scan->store, &known->id))
+    g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (known, sizeof *known));
+  else
+    {
+      g_ptr_array_add (scan->to_hash, g_strdup (path));
+      scan->to_hash_bytes += (guint64)info->st_size;
+    }
+}
+
+static void
+visit_path (Scan *scan, const char *path)
+{
+  struct stat info;
+  const char *name;
+
+  if (lstat (path, &info) != 0
+      || (info.st_dev == scan->private_dir.st_dev && info.st_ino == scan->private_dir.st_ino))
+    return;
+  if (S_ISREG (info.st_mode))
+    visit_file (scan, path, &info);
+  if (!S_ISDIR (info.st_mode))
+    return;
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+  g_ptr_array_add (scan->index->watched, g_strdup (path));
+  scan->index->n_left_out += dir == NULL;
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+      if (name[0] != '.')
+        visit_path (scan, child);
+    }
+}
+
+/**
+ * inf_folder_index_scan:
+ * @index: one without files, which gets those below its roots; hidden ones and links are passed
+ * over
+ * @before: what is unchanged since then is not hashed again
+ * @store: gets a reference to each
+ * @private_dir: a folder that is never entered
+ * @copy: told how far the hashing is; cancels it
+ *
+ * Blocks.
+ */
+void
+inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfStore *store,
+                       const char *private_dir, InfCopy *copy)
+{
+  g_autoptr (GPtrArray) to_hash = g_ptr_array_new_with_free_func (g_free);
+  Scan scan = { index, before, store, .to_hash = to_hash };
+
+  stat (private_dir, &scan.private_dir);
+  index->pins = inf_store_pins_new (store);
+  for (guint i = 0; index->roots[i]; i++)
+    {
+      g_ptr_array_add (index->watched, g_strdup (index->roots[i]));
+      visit_path (&scan, index->roots[i]);
+    }
+  inf_copy_expect (copy, scan.to_hash_bytes);
+  gint64 end_us = g_get_monotonic_time () + SCAN_US;
+  for (guint i = 0; i < to_hash->len; i++)
+    {
+      const char *path = to_hash->pdata[i];
+      g_autoptr (GError) error = NULL;
+      struct stat info;
+
+      if (lstat (path, &info) != 0)
+        continue;
+      InfIndexedFile file = { .changed_ns = get_changed_ns (&info) };
+      gint64 age_us = g_get_real_time () - file.changed_ns / 1000;
+      if (g_get_monotonic_time () > end_us || ABS (age_us) < SETTLE_US
+          || !inf_copy_advance (copy, 0, NULL))
+        index->is_unfinished = TRUE;
+      else if (!inf_store_add_reference (store, path, copy, &file.id, &error))
+        index->n_left_out += !inf_error_is_cancelled (error);
+      else
+        {
+          inf_store_pins_take (index->pins, &file.id);
+          if (inf_store_has (store, &file.id))
+            g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (&file, sizeof file));
+          else
+            index->is_unfinished = TRUE;
+        }
+    }
+}

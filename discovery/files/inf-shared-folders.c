@@ -1,0 +1,348 @@
+#include "discovery/files/inf-shared-folders.h"
+
+#include "common/inf-error.h"
+#include "discovery/files/inf-folder-index.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Whatever a monitor says only starts another scan, which compares times: so nothing depends on
+ * which events a file system gives. Those that give none, such as NFS, are scanned now and then. */
+
+#define SOON_MS 600
+#define NOW_AND_THEN_S 300
+#define MAX_MONITORS 4096
+
+struct _InfSharedFolders
+{
+  char *state_dir;
+  char *index_path;
+  InfStore *store;
+  InfShelf *shelf;      /* NULL before the start, and once it is freed */
+  GPtrArray *roots;     /* ends with NULL */
+  GPtrArray *waiting;   /* of GTask: who has changed them since the last scan began */
+  GHashTable *monitors; /* path → GFileMonitor */
+  InfFolderIndex *index;
+  InfCopy *hashing; /* of the last scan */
+  gboolean is_outdated;
+  guint soon_timer, rare_timer;
+
+  /* of the scan that runs */
+  InfFolderIndex *next; /* NULL without one */
+  GPtrArray *answered;  /* of GTask */
+};
+
+static void begin_scan (InfSharedFolders *self);
+
+static void
+folders_clear (gpointer data)
+{
+  InfSharedFolders *self = data;
+
+  if (self->index->pins)
+    inf_store_pins_leave (g_steal_pointer (&self->index->pins));
+  inf_folder_index_free (self->index);
+  inf_copy_unref (self->hashing);
+  g_ptr_array_unref (self->roots);
+  g_ptr_array_unref (self->waiting);
+  g_ptr_array_unref (self->answered);
+  inf_store_unref (self->store);
+  g_free (self->index_path);
+  g_free (self->state_dir);
+}
+
+static void
+on_soon (gpointer user_data)
+{
+  InfSharedFolders *self = user_data;
+
+  self->soon_timer = 0;
+  begin_scan (self);
+}
+
+static gboolean
+scan_soon (gpointer user_data)
+{
+  InfSharedFolders *self = user_data;
+
+  self->is_outdated = TRUE;
+  if (self->soon_timer == 0 && !self->next)
+    self->soon_timer = g_timeout_add_once (SOON_MS, on_soon, self);
+  return G_SOURCE_CONTINUE;
+}
+
+static void
+monitor_free (gpointer monitor)
+{
+  g_file_monitor_cancel (monitor);
+  g_object_unref (monitor);
+}
+
+static void
+watch_folders (InfSharedFolders *self)
+{
+  g_autoptr (GHashTable) before = self->monitors;
+
+  self->monitors = g_hash_table_new_similar (before);
+  for (guint i = 0; i < MIN (self->index->watched->len, MAX_MONITORS); i++)
+    {
+      const char *path = self->index->watched->pdata[i];
+      g_autoptr (GFile) file = g_file_new_for_path (path);
+      g_autofree gpointer key = NULL;
+      gpointer monitor;
+
+      if (g_hash_table_contains (self->monitors, path))
+        continue;
+      if (!g_hash_table_steal_extended (before, path, &key, &monitor))
+        {
+          if (!(monitor = g_file_monitor (file, G_FILE_MONITOR_NONE, NULL, NULL)))
+            continue;
+          g_signal_connect_swapped (monitor, "changed", G_CALLBACK (scan_soon), self);
+          /* something may have come between the scan and now */
+          self->is_outdated = TRUE;
+        }
+      g_hash_table_insert (self->monitors, g_strdup (path), monitor);
+    }
+}
+
+/* Of several files with one content, the first path gives the name. */
+static void
+update_shelf (InfSharedFolders *self, const InfFolderIndex *before)
+{
+  g_autoptr (GHashTable) paths = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
+  g_autoptr (InfStorePins) gone = inf_store_pins_new (self->store);
+  GHashTableIter iter;
+  InfIndexedFile *file; /* begins with its id */
+  char *path;
+
+  g_hash_table_iter_init (&iter, self->index->files);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&path, (gpointer *)&file))
+    {
+      const char *other = g_hash_table_lookup (paths, file);
+      if (!other || strcmp (path, other) < 0)
+        g_hash_table_replace (paths, file, path);
+    }
+  g_hash_table_iter_init (&iter, paths);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&path))
+    inf_shelf_show (self->shelf, &file->id, strrchr (path, '/') + 1, file->changed_ns / 1000);
+  g_hash_table_iter_init (&iter, before->files);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
+    if (!g_hash_table_contains (paths, file))
+      {
+        /* so that one thread removes them all */
+        inf_store_pins_add (gone, &file->id);
+        inf_shelf_hide (self->shelf, &file->id);
+      }
+  g_clear_pointer (&self->index->pins, inf_store_pins_free);
+}
+
+static void
+scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const InfSharedFolders *self = task_data;
+  g_autoptr (GFile) file = g_file_new_for_path (self->index_path);
+  g_autoptr (GBytes) saved = g_file_load_bytes (file, NULL, NULL, NULL);
+  GError *error = NULL;
+
+  inf_folder_index_scan (self->next, self->index, self->store, self->state_dir, self->hashing);
+  g_autoptr (GBytes) bytes = inf_folder_index_encode (self->next);
+  if ((saved && g_bytes_equal (saved, bytes))
+      || g_file_set_contents_full (
+          self->index_path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
+          G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfSharedFolders *self = user_data;
+  g_autoptr (InfFolderIndex) before = self->index;
+  g_autoptr (GError) error = NULL;
+
+  g_task_propagate_boolean (G_TASK (result), &error);
+  self->index = g_steal_pointer (&self->next);
+  if (self->shelf)
+    {
+      update_shelf (self, before);
+      watch_folders (self);
+    }
+  else if (before->pins)
+    inf_store_pins_leave (g_steal_pointer (&before->pins));
+  while (self->answered->len > 0)
+    {
+      g_autoptr (GTask) task = g_ptr_array_steal_index (self->answered, 0);
+      if (error)
+        g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED,
+                                 "this holds only until infinityd ends: %s", error->message);
+      else
+        g_task_return_boolean (task, TRUE);
+    }
+  if (self->shelf && (self->is_outdated || self->index->is_unfinished))
+    scan_soon (self);
+  g_rc_box_release_full (self, folders_clear);
+}
+
+static void
+begin_scan (InfSharedFolders *self)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_scanned, g_rc_box_acquire (self));
+
+  g_clear_handle_id (&self->soon_timer, g_source_remove);
+  g_clear_handle_id (&self->rare_timer, g_source_remove);
+  if (self->roots->len > 0)
+    self->rare_timer = g_timeout_add_seconds (NOW_AND_THEN_S, scan_soon, self);
+  self->is_outdated = FALSE;
+  self->next = inf_folder_index_new ((const char *const *)self->roots->pdata);
+  inf_copy_unref (self->hashing);
+  self->hashing = inf_copy_new ();
+  /* who waits for an answer does not wait for hashes */
+  if (self->waiting->len > 0)
+    inf_copy_cancel (self->hashing);
+  while (self->waiting->len > 0)
+    g_ptr_array_add (self->answered, g_ptr_array_steal_index (self->waiting, 0));
+  g_task_set_task_data (task, self, NULL);
+  g_task_run_in_thread (task, scan_in_thread);
+}
+
+/**
+ * inf_shared_folders_new:
+ * @state_dir: the node's, which is never shared; has the index
+ * @store: not swept yet: what was shared before is pinned
+ */
+InfSharedFolders *
+inf_shared_folders_new (const char *state_dir, InfStore *store)
+{
+  InfSharedFolders *self = g_rc_box_new0 (InfSharedFolders);
+  g_autoptr (GFile) file = g_file_new_build_filename (state_dir, "folders", NULL);
+  g_autoptr (GBytes) saved = g_file_load_bytes (file, NULL, NULL, NULL);
+  g_autoptr (GError) error = NULL;
+
+  self->state_dir = g_strdup (state_dir);
+  self->index_path = g_file_get_path (file);
+  self->store = inf_store_ref (store);
+  self->roots = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  self->waiting = g_ptr_array_new_with_free_func (g_object_unref);
+  self->answered = g_ptr_array_new ();
+  self->monitors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, monitor_free);
+  self->hashing = inf_copy_new ();
+  if (saved && !(self->index = inf_folder_index_decode (saved, &error)))
+    g_warning ("%s is damaged, so no folder is shared: %s", self->index_path, error->message);
+  if (!self->index)
+    self->index = inf_folder_index_new ((const char *[]){ NULL });
+  for (guint i = 0; self->index->roots[i]; i++)
+    g_ptr_array_add (self->roots, g_strdup (self->index->roots[i]));
+  g_autoptr (GList) files = g_hash_table_get_values (self->index->files);
+  self->index->pins = inf_store_pins_new (store);
+  for (GList *known = files; known; known = known->next)
+    inf_store_pins_add (self->index->pins, &((InfIndexedFile *)known->data)->id);
+  return self;
+}
+
+/* @shelf outlives the folders. */
+void
+inf_shared_folders_start (InfSharedFolders *folders, InfShelf *shelf)
+{
+  folders->shelf = shelf;
+  if (folders->roots->len > 0)
+    begin_scan (folders);
+}
+
+void
+inf_shared_folders_free (InfSharedFolders *folders)
+{
+  folders->shelf = NULL;
+  inf_copy_cancel (folders->hashing);
+  g_clear_handle_id (&folders->soon_timer, g_source_remove);
+  g_clear_handle_id (&folders->rare_timer, g_source_remove);
+  g_hash_table_unref (folders->monitors);
+  g_rc_box_release_full (folders, folders_clear);
+}
+
+void
+inf_shared_folders_look (InfSharedFolders *folders, InfSharingState *ret_state)
+{
+  guint64 done_bytes, total_bytes;
+
+  inf_copy_look (folders->hashing, &done_bytes, &total_bytes);
+  *ret_state = (InfSharingState){
+    .roots = (const char *const *)folders->roots->pdata,
+    .n_files = g_hash_table_size (folders->index->files),
+    .n_left_out = folders->index->n_left_out,
+    .is_busy = folders->next || folders->index->is_unfinished,
+  };
+  if (ret_state->is_busy)
+    ret_state->left_bytes = total_bytes - MIN (done_bytes, total_bytes);
+}
+
+static gboolean
+change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GError **error)
+{
+  g_autofree char *state_dir = realpath (self->state_dir, NULL);
+  g_autofree char *real = realpath (path, NULL);
+  int why_not = errno;
+  g_autofree char *inside = g_strconcat (real ? real : path, "/", NULL);
+  g_autofree char *private = g_strconcat (state_dir ? state_dir : self->state_dir, "/", NULL);
+  guint position;
+
+  if (g_ptr_array_find_with_equal_func (self->roots, path, g_str_equal, &position)
+      || (real && g_ptr_array_find_with_equal_func (self->roots, real, g_str_equal, &position)))
+    {
+      if (!is_shared)
+        g_ptr_array_remove_index (self->roots, position);
+      return TRUE;
+    }
+  if (!is_shared)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                 "%s is not among what “infinity files share” lists", path);
+  else if (!real)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s: %s", path, g_strerror (why_not));
+  else if (!g_utf8_validate (real, -1, NULL))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s leads to a path that is not UTF-8", path);
+  else if (g_str_has_prefix (inside, private))
+    g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
+                 "%s is this node's own, and may hold its keys", path);
+  else
+    {
+      g_ptr_array_add (self->roots, g_steal_pointer (&real));
+      return TRUE;
+    }
+  return FALSE;
+}
+
+/**
+ * inf_shared_folders_set_async:
+ * @path: the absolute path of a folder or a file
+ * @is_shared: whether it is shared from now on
+ * @callback: when that is on the disk, and what is shared no longer is off the shelf. Hashing goes
+ * on afterwards.
+ */
+void
+inf_shared_folders_set_async (InfSharedFolders *folders, const char *path, gboolean is_shared,
+                              GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  GError *error = NULL;
+
+  if (!change_roots (folders, path, is_shared, &error))
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  g_ptr_array_add (folders->waiting, g_steal_pointer (&task));
+  folders->is_outdated = TRUE;
+  if (folders->next)
+    inf_copy_cancel (folders->hashing);
+  else
+    begin_scan (folders);
+}
+
+/* @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_REFUSED, #INF_ERROR_FAILED */
+gboolean
+inf_shared_folders_set_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}

@@ -1,0 +1,208 @@
+#include "discovery/files/inf-traffic.h"
+
+#include "common/inf-error.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Whoever has moved a portion books it and waits until the rate has caught up. Bookings queue, so
+ * transfers share the rate evenly. */
+
+#define BURST_US (100 * 1000)
+#define PORTIONS_A_SECOND 50
+#define MIN_PORTION_BYTES 256
+#define MAX_PORTION_BYTES (256 * 1024)
+/* What a crash can leave uncounted */
+#define SAVE_EVERY_BYTES (16 * 1024 * 1024)
+
+struct _InfTraffic
+{
+  char *path;
+  GMutex lock;
+  InfTrafficLimits limits;
+  gint64 booked_until_us[2];
+  guint month; /* as in 202612 */
+  guint64 month_bytes;
+  guint64 unsaved_bytes;
+};
+
+static void
+turn_month_locked (InfTraffic *self)
+{
+  time_t now = time (NULL);
+  struct tm date;
+
+  localtime_r (&now, &date);
+  guint month = (guint)((1900 + date.tm_year) * 100 + date.tm_mon + 1);
+  if (month != self->month)
+    self->month_bytes = 0;
+  self->month = month;
+}
+
+/**
+ * inf_traffic_new:
+ * @path: (nullable): where the month's count is kept
+ *
+ * Returns: (transfer full): traffic without limits
+ */
+InfTraffic *
+inf_traffic_new (const char *path)
+{
+  InfTraffic *self = g_atomic_rc_box_new0 (InfTraffic);
+  g_autofree char *text = NULL;
+  char *rest;
+
+  self->path = g_strdup (path);
+  g_mutex_init (&self->lock);
+  if (path && g_file_get_contents (path, &text, NULL, NULL))
+    {
+      self->month = (guint)g_ascii_strtoull (text, &rest, 10);
+      self->month_bytes = g_ascii_strtoull (rest, NULL, 10);
+    }
+  return self;
+}
+
+InfTraffic *
+inf_traffic_ref (InfTraffic *traffic)
+{
+  return g_atomic_rc_box_acquire (traffic);
+}
+
+static void
+traffic_clear (gpointer data)
+{
+  InfTraffic *self = data;
+
+  g_mutex_clear (&self->lock);
+  g_free (self->path);
+}
+
+void
+inf_traffic_unref (InfTraffic *traffic)
+{
+  if (traffic)
+    g_atomic_rc_box_release_full (traffic, traffic_clear);
+}
+
+/* They hold for what is under way too. */
+void
+inf_traffic_set_limits (InfTraffic *traffic, const InfTrafficLimits *limits)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+
+  traffic->limits = *limits;
+}
+
+static guint64
+get_rate_locked (InfTraffic *self, InfTrafficDirection direction)
+{
+  return direction == INF_TRAFFIC_UP ? self->limits.up_bytes_s : self->limits.down_bytes_s;
+}
+
+/* Returns: how many bytes to move at most between two calls of inf_traffic_pace(); up to 256 KiB */
+gsize
+inf_traffic_get_portion (InfTraffic *traffic, InfTrafficDirection direction)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+  guint64 rate = get_rate_locked (traffic, direction);
+
+  return rate ? (gsize)CLAMP (rate / PORTIONS_A_SECOND, MIN_PORTION_BYTES, MAX_PORTION_BYTES)
+              : MAX_PORTION_BYTES;
+}
+
+/**
+ * inf_traffic_book:
+ * @n_bytes: that have just moved
+ * @now_us: monotonic time
+ *
+ * Returns: how many microseconds to wait before moving more
+ */
+gint64
+inf_traffic_book (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes, gint64 now_us)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+  guint64 rate = get_rate_locked (traffic, direction);
+  gint64 *until_us = &traffic->booked_until_us[direction];
+
+  turn_month_locked (traffic);
+  traffic->month_bytes += n_bytes;
+  traffic->unsaved_bytes += n_bytes;
+  if (rate == 0)
+    return 0;
+  *until_us
+      = MAX (*until_us, now_us - BURST_US) + (gint64)((guint64)n_bytes * G_USEC_PER_SEC / rate);
+  return MAX (*until_us - now_us, 0);
+}
+
+/* The line always has one length and is written over the old one, so the file is never empty. */
+static void
+save_beyond (InfTraffic *self, guint64 n_bytes)
+{
+  g_autofree char *line = NULL;
+
+  g_mutex_lock (&self->lock);
+  if (self->path && self->unsaved_bytes > n_bytes)
+    {
+      line = g_strdup_printf ("%u %20" G_GUINT64_FORMAT "\n", self->month, self->month_bytes);
+      self->unsaved_bytes = 0;
+    }
+  g_mutex_unlock (&self->lock);
+  if (!line)
+    return;
+  int fd = open (self->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (fd < 0 || write (fd, line, strlen (line)) < 0)
+    g_info ("the month's traffic can't be written to %s", self->path);
+  if (fd >= 0)
+    close (fd);
+}
+
+/* Writes the month's count down, as before the node ends. */
+void
+inf_traffic_save (InfTraffic *traffic)
+{
+  save_beyond (traffic, 0);
+}
+
+/* inf_traffic_book(), and the wait; not for the main thread. */
+void
+inf_traffic_pace (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes)
+{
+  gint64 wait_us = inf_traffic_book (traffic, direction, n_bytes, g_get_monotonic_time ());
+
+  save_beyond (traffic, SAVE_EVERY_BYTES);
+  if (wait_us > 0)
+    g_usleep ((gulong)wait_us);
+}
+
+guint64
+inf_traffic_get_month_bytes (InfTraffic *traffic)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+
+  turn_month_locked (traffic);
+  return traffic->month_bytes;
+}
+
+/**
+ * inf_traffic_check_month:
+ * @error: #INF_ERROR_REFUSED
+ *
+ * Returns: whether anything is left of this month's bytes
+ */
+gboolean
+inf_traffic_check_month (InfTraffic *traffic, GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
+
+  turn_month_locked (traffic);
+  if (traffic->limits.month_bytes == 0 || traffic->month_bytes < traffic->limits.month_bytes)
+    return TRUE;
+  g_autofree char *limit
+      = g_format_size_full (traffic->limits.month_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
+               "this month's %s for files are used up; the machine's owner allows more with "
+               "“infinity host set --monthly”",
+               limit);
+  return FALSE;
+}

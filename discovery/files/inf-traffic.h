@@ -1,0 +1,49 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfTraffic:
+ *
+ * Holds all files that move to the owner's rates, and counts them by the month. For any thread.
+ */
+typedef struct _InfTraffic InfTraffic;
+
+typedef enum
+{
+  INF_TRAFFIC_UP,
+  INF_TRAFFIC_DOWN,
+} InfTrafficDirection;
+
+/**
+ * InfTrafficLimits:
+ * @up_bytes_s: what this node sends, to all together; 0, as for the others: no limit
+ * @down_bytes_s: what it fetches
+ * @month_bytes: both together in a month of the calendar
+ */
+typedef struct
+{
+  guint64 up_bytes_s;
+  guint64 down_bytes_s;
+  guint64 month_bytes;
+} InfTrafficLimits;
+
+InfTraffic *inf_traffic_new (const char *path);
+InfTraffic *inf_traffic_ref (InfTraffic *traffic);
+void inf_traffic_unref (InfTraffic *traffic);
+
+void inf_traffic_set_limits (InfTraffic *traffic, const InfTrafficLimits *limits);
+gsize inf_traffic_get_portion (InfTraffic *traffic, InfTrafficDirection direction);
+gint64 inf_traffic_book (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes,
+                         gint64 now_us);
+void inf_traffic_pace (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes);
+void inf_traffic_save (InfTraffic *traffic);
+
+guint64 inf_traffic_get_month_bytes (InfTraffic *traffic);
+gboolean inf_traffic_check_month (InfTraffic *traffic, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTraffic, inf_traffic_unref)
+
+G_END_DECLS

@@ -1,0 +1,107 @@
+#include "discovery/files/swarm/inf-chunk-message.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+
+#include <string.h>
+
+#define MAX_REQUEST_BYTES 1024
+
+GBytes *
+inf_chunk_request_encode (const InfChunkRequest *request)
+{
+  GVariant *id = inf_wire_variant_from_data (&request->object.id, sizeof (InfObjectId));
+  GVariant *ticket = inf_wire_variant_from_data (&request->ticket,
+                                                 request->is_to_fellow ? sizeof (InfObjectId) : 0);
+
+  return inf_wire_encode (INF_KIND_CHUNK_REQUEST,
+                          g_variant_new ("(t@ay@ay)", request->object.size_bytes, id, ticket));
+}
+
+/**
+ * inf_chunk_request_decode:
+ * @ret_request: (out): left alone on failure
+ * @bytes: from a peer
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ */
+gboolean
+inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_CHUNK_REQUEST, G_VARIANT_TYPE ("(tayay)"), MAX_REQUEST_BYTES, error);
+  g_autoptr (GVariant) id = NULL;
+  g_autoptr (GVariant) ticket = NULL;
+  InfChunkRequest request = { 0 };
+
+  if (!body)
+    return FALSE;
+  g_variant_get (body, "(t@ay@ay)", &request.object.size_bytes, &id, &ticket);
+  request.is_to_fellow = g_variant_get_size (ticket) > 0;
+  if (!inf_object_is_chunked (request.object.size_bytes)
+      || g_variant_get_size (id) != sizeof (InfObjectId)
+      || (request.is_to_fellow && g_variant_get_size (ticket) != sizeof (InfObjectId)))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "a request for chunks of what can't have any");
+      return FALSE;
+    }
+  g_variant_store (id, &request.object.id);
+  if (request.is_to_fellow)
+    g_variant_store (ticket, &request.ticket);
+  *ret_request = request;
+  return TRUE;
+}
+
+void
+inf_chunk_frame_encode (const InfChunkFrame *frame, guint8 ret_head[INF_CHUNK_FRAME_BYTES])
+{
+  const guint32 words[] = { GUINT32_TO_LE (frame->type), GUINT32_TO_LE (frame->number),
+                            GUINT32_TO_LE (frame->body_bytes) };
+
+  memcpy (ret_head, words, sizeof words);
+}
+
+static gboolean
+is_possible (const InfChunkFrame *frame, guint n_chunks)
+{
+  switch (frame->type)
+    {
+    case INF_CHUNK_LIST:
+      return frame->number <= n_chunks && frame->body_bytes == n_chunks * INF_SHA256_SIZE_BYTES;
+    case INF_CHUNK_SEAT:
+      return frame->body_bytes % sizeof (InfPeerId) == 0
+             && frame->body_bytes <= INF_MAX_FELLOWS * sizeof (InfPeerId);
+    case INF_CHUNK_DATA:
+      return frame->number == 0 && frame->body_bytes > 0 && frame->body_bytes <= INF_CHUNK_BYTES;
+    case INF_CHUNK_HOLE:
+      return frame->body_bytes == 0 && frame->number > 0 && frame->number <= INF_CHUNK_BYTES;
+    case INF_CHUNK_HAVE:
+    case INF_CHUNK_JOIN:
+    case INF_CHUNK_ASK:
+      return frame->body_bytes == 0 && frame->number < n_chunks;
+    }
+  return FALSE;
+}
+
+/**
+ * inf_chunk_frame_decode:
+ * @ret_frame: (out): left alone on failure
+ * @head: from a peer
+ * @size_bytes: the length of the channel's object
+ *
+ * Returns: whether it is a frame, with numbers that are possible for that object
+ */
+gboolean
+inf_chunk_frame_decode (InfChunkFrame *ret_frame, const guint8 head[INF_CHUNK_FRAME_BYTES],
+                        guint64 size_bytes)
+{
+  guint32 words[3];
+
+  memcpy (words, head, sizeof words);
+  InfChunkFrame frame
+      = { GUINT32_FROM_LE (words[0]), GUINT32_FROM_LE (words[1]), GUINT32_FROM_LE (words[2]) };
+  if (!is_possible (&frame, inf_chunk_count (size_bytes)))
+    return FALSE;
+  *ret_frame = frame;
+  return TRUE;
+}

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "discovery/files/swarm/inf-chunk-message.h"
+#include "discovery/link/inf-splice.h"
+
+G_BEGIN_DECLS
+
+/* A thread's end of an `infinity-chunks` channel. Calls block, and give %FALSE once the channel is
+ * over. */
+
+int inf_chunk_socket_open (InfSplice *ret_splice, GError **error);
+gboolean inf_chunk_socket_read (int fd, void *ret_data, gsize n_bytes);
+gboolean inf_chunk_socket_write (int fd, const void *data, gsize n_bytes);
+gboolean inf_chunk_socket_write_head (int fd, InfChunkFrameType type, guint number,
+                                      gsize body_bytes);
+
+G_END_DECLS

@@ -1,0 +1,279 @@
+#include "discovery/files/swarm/inf-chunk-upload.h"
+
+#include "common/inf-error.h"
+#include "common/inf-sparse.h"
+#include "discovery/files/swarm/inf-chunk-socket.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/eventfd.h>
+#include <sys/sendfile.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* A fetcher that is silent or deaf for so long holds the file open no more; it may come again. */
+#define SILENCE_S 600
+
+struct _InfChunkUpload
+{
+  InfChunkUploadSpec spec;
+  InfLinkChannel *channel; /* NULL once it is closed */
+  int fd;
+  int file_fd;
+  int wake_fd;
+  gint64 moved_us;
+  gboolean has_joined;
+
+  GMutex lock;
+  GByteArray *outbox; /* frames that go between two parts of a chunk */
+};
+
+static void
+upload_clear (gpointer data)
+{
+  InfChunkUpload *self = data;
+  const int fds[] = { self->fd, self->file_fd, self->wake_fd };
+
+  for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
+    if (fds[i] >= 0)
+      close (fds[i]);
+  g_mutex_clear (&self->lock);
+  g_byte_array_unref (self->outbox);
+  inf_store_unref (self->spec.store);
+  inf_traffic_unref (self->spec.traffic);
+}
+
+static void
+upload_unref (gpointer upload)
+{
+  g_atomic_rc_box_release_full (upload, upload_clear);
+}
+
+static gboolean
+tell_joined (gpointer data)
+{
+  InfChunkUpload *self = data;
+
+  if (self->channel)
+    self->spec.changed (FALSE, self->spec.user_data);
+  return G_SOURCE_REMOVE;
+}
+
+static gboolean
+tell_over (gpointer data)
+{
+  InfChunkUpload *self = data;
+
+  if (self->channel)
+    self->spec.changed (TRUE, self->spec.user_data);
+  return G_SOURCE_REMOVE;
+}
+
+/* The thread. Its functions return whether to go on. */
+
+static gboolean
+send_list (InfChunkUpload *self)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) list = inf_store_get_chunk_list (self->spec.store, &self->spec.object, &error);
+  guint64 size_bytes;
+
+  if (list)
+    self->file_fd
+        = inf_store_open_unchecked (self->spec.store, &self->spec.object.id, &size_bytes, &error);
+  if (self->file_fd < 0)
+    {
+      g_info ("a peer wants what is not here: %s", error->message);
+      return FALSE;
+    }
+  guint data_mib = inf_chunk_count (inf_sparse_count_data (self->file_fd));
+  return inf_chunk_socket_write_head (self->fd, INF_CHUNK_LIST, data_mib, g_bytes_get_size (list))
+         && inf_chunk_socket_write (self->fd, g_bytes_get_data (list, NULL),
+                                    g_bytes_get_size (list));
+}
+
+static gboolean
+send_outbox (InfChunkUpload *self)
+{
+  eventfd_t count;
+  gsize n_bytes;
+
+  eventfd_read (self->wake_fd, &count);
+  g_mutex_lock (&self->lock);
+  g_autofree guint8 *frames = g_byte_array_steal (self->outbox, &n_bytes);
+  g_mutex_unlock (&self->lock);
+  return inf_chunk_socket_write (self->fd, frames, n_bytes);
+}
+
+static gboolean
+send_data (InfChunkUpload *self, off_t offset, gsize n_bytes)
+{
+  if (!inf_chunk_socket_write_head (self->fd, INF_CHUNK_DATA, 0, n_bytes))
+    return FALSE;
+  for (off_t end = offset + (off_t)n_bytes; offset < end;)
+    {
+      gssize n = sendfile (self->fd, self->file_fd, &offset, (gsize)(end - offset));
+      if (n == 0 || (n < 0 && errno != EINTR))
+        return FALSE;
+    }
+  inf_traffic_pace (self->spec.traffic, INF_TRAFFIC_UP, n_bytes);
+  return TRUE;
+}
+
+/* A hole at a chunk's beginning is left out. To look for others would walk through the whole file
+ * each time; the fetcher makes holes of their zeros again. */
+static gboolean
+send_chunk (InfChunkUpload *self, guint index)
+{
+  off_t begin = (off_t)index * INF_CHUNK_BYTES;
+  off_t end = begin + (off_t)inf_chunk_get_size (self->spec.object.size_bytes, index);
+  off_t offset = lseek (self->file_fd, begin, SEEK_DATA);
+
+  offset = offset < 0 && errno == ENXIO ? end : CLAMP (offset, begin, end);
+  if (offset > begin
+      && !inf_chunk_socket_write_head (self->fd, INF_CHUNK_HOLE, (guint)(offset - begin), 0))
+    return FALSE;
+  for (;;)
+    {
+      __atomic_store_n (&self->moved_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
+      if (offset == end)
+        return TRUE;
+      gsize portion = inf_traffic_get_portion (self->spec.traffic, INF_TRAFFIC_UP);
+      portion = MIN (portion, (gsize)(end - offset));
+      if (!send_outbox (self) || !send_data (self, offset, portion))
+        return FALSE;
+      offset += (off_t)portion;
+    }
+}
+
+static gboolean
+answer_frame (InfChunkUpload *self)
+{
+  guint8 head[INF_CHUNK_FRAME_BYTES];
+  InfChunkFrame frame;
+
+  if (!inf_chunk_socket_read (self->fd, head, sizeof head)
+      || !inf_chunk_frame_decode (&frame, head, self->spec.object.size_bytes))
+    return FALSE;
+  if (self->spec.ends_with_month && !inf_traffic_check_month (self->spec.traffic, NULL))
+    return FALSE;
+  /* the open file may be the owner's own, and no longer shared, or changed */
+  if (self->spec.partial_fd < 0 && !inf_store_has (self->spec.store, &self->spec.object.id))
+    return FALSE;
+  if (frame.type == INF_CHUNK_ASK)
+    return send_chunk (self, frame.number);
+  if (frame.type != INF_CHUNK_JOIN || self->has_joined || self->spec.partial_fd >= 0)
+    return FALSE;
+  self->has_joined = TRUE;
+  g_idle_add_full (G_PRIORITY_DEFAULT, tell_joined, g_atomic_rc_box_acquire (self), upload_unref);
+  return TRUE;
+}
+
+static gpointer
+upload_in_thread (gpointer data)
+{
+  InfChunkUpload *self = data;
+  const struct timeval silence = { .tv_sec = SILENCE_S };
+  sigset_t all;
+
+  /* sendfile() can't be told to raise no SIGPIPE */
+  sigfillset (&all);
+  pthread_sigmask (SIG_BLOCK, &all, NULL);
+  setsockopt (self->fd, SOL_SOCKET, SO_SNDTIMEO, &silence, sizeof silence);
+  setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &silence, sizeof silence);
+  for (gboolean goes_on = self->file_fd >= 0 || send_list (self); goes_on;)
+    {
+      struct pollfd ready[] = { { self->wake_fd, POLLIN }, { self->fd, POLLIN } };
+      goes_on = poll (ready, G_N_ELEMENTS (ready), SILENCE_S * 1000) > 0
+                && (!ready[0].revents || send_outbox (self))
+                && (!ready[1].revents || answer_frame (self));
+    }
+  /* takes long where the file was removed meanwhile */
+  if (self->file_fd >= 0)
+    close (g_steal_fd (&self->file_fd));
+  g_idle_add_full (G_PRIORITY_DEFAULT, tell_over, self, upload_unref);
+  return NULL;
+}
+
+/**
+ * inf_chunk_upload_accept:
+ * @incoming: a peer's `infinity-chunks` channel; still to be answered on failure
+ * @spec: what it gets
+ * @error: when there are too many descriptors or threads
+ *
+ * Returns: (transfer full) (nullable): for inf_chunk_upload_close()
+ */
+InfChunkUpload *
+inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *spec, GError **error)
+{
+  InfChunkUpload *self = g_atomic_rc_box_new0 (InfChunkUpload);
+  InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
+  g_autoptr (GThread) thread = NULL;
+
+  self->spec = *spec;
+  inf_store_ref (spec->store);
+  inf_traffic_ref (spec->traffic);
+  g_mutex_init (&self->lock);
+  self->outbox = g_byte_array_new ();
+  self->moved_us = g_get_monotonic_time ();
+  self->fd = -1;
+  self->file_fd = spec->partial_fd >= 0 ? fcntl (spec->partial_fd, F_DUPFD_CLOEXEC, 3) : -1;
+  self->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (self->wake_fd < 0 || (spec->partial_fd >= 0 && self->file_fd < 0))
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't send a file: %s", g_strerror (errno));
+  else if ((self->fd = inf_chunk_socket_open (&splice, error)) >= 0)
+    thread = g_thread_try_new ("chunks out", upload_in_thread, self, error);
+  if (!thread)
+    {
+      inf_splice_close (&splice);
+      upload_unref (self);
+      return NULL;
+    }
+  self->channel = inf_link_incoming_accept (incoming, &splice);
+  return g_atomic_rc_box_acquire (self);
+}
+
+void
+inf_chunk_upload_close (InfChunkUpload *upload)
+{
+  inf_link_channel_close (upload->channel);
+  g_clear_object (&upload->channel);
+  upload_unref (upload);
+}
+
+static void
+queue_frame (InfChunkUpload *self, const InfChunkFrame *frame, const void *body)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  guint8 head[INF_CHUNK_FRAME_BYTES];
+
+  if (self->outbox->len == 0)
+    eventfd_write (self->wake_fd, 1);
+  inf_chunk_frame_encode (frame, head);
+  g_byte_array_append (self->outbox, head, sizeof head);
+  g_byte_array_append (self->outbox, body, frame->body_bytes);
+}
+
+void
+inf_chunk_upload_tell_have (InfChunkUpload *upload, guint index)
+{
+  queue_frame (upload, &(InfChunkFrame){ INF_CHUNK_HAVE, index }, NULL);
+}
+
+void
+inf_chunk_upload_tell_seat (InfChunkUpload *upload, const InfSeat *seat)
+{
+  const InfChunkFrame frame
+      = { INF_CHUNK_SEAT, seat->number, seat->n_fellows * sizeof (InfPeerId) };
+
+  queue_frame (upload, &frame, seat->fellows);
+}
+
+/* Returns: the monotonic time at which it last got rid of something */
+gint64
+inf_chunk_upload_get_moved_us (InfChunkUpload *upload)
+{
+  return __atomic_load_n (&upload->moved_us, __ATOMIC_RELAXED);
+}
