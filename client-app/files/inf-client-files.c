@@ -1,9 +1,10 @@
 #include "client-app/files/inf-client-files-private.h"
 
-#include "client-app/files/inf-file-list.h"
+#include "client-app/files/inf-files-model.h"
 #include "client-app/files/inf-file-row.h"
 #include "client-app/files/inf-transfer-row.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-keyed-list.h"
 
 #include <glib/gi18n.h>
 
@@ -18,7 +19,7 @@ struct _InfClientFiles
   AdwBin parent_instance;
 
   InfClientModel *model;
-  InfFileList *list;
+  InfFilesModel *list;
   GtkCustomFilter *filter;
   GListModel *shown;
   char *folded;       /* what is searched */
@@ -50,13 +51,13 @@ matches (gpointer item, gpointer user_data)
 static const char *
 choose_page (InfClientFiles *self)
 {
-  if (inf_file_list_get_problem (self->list))
+  if (inf_files_model_get_problem (self->list))
     return "problem";
-  if (!inf_file_list_is_loaded (self->list))
+  if (!inf_files_model_is_loaded (self->list))
     return "loading";
   if (g_list_model_get_n_items (self->shown))
     return "files";
-  if (inf_file_list_is_looking (self->list))
+  if (inf_files_model_is_looking (self->list))
     return "looking";
   return self->folded ? "nothing-found" : "empty";
 }
@@ -65,14 +66,14 @@ static void
 update (InfClientFiles *self)
 {
   const char *page = choose_page (self);
-  guint n_transfers = g_list_model_get_n_items (inf_file_list_get_transfers (self->list));
+  guint n_transfers = g_list_model_get_n_items (inf_files_model_get_transfers (self->list));
 
   gtk_stack_set_visible_child_name (self->stack, page);
   gtk_widget_set_visible (self->bar,
                           !g_str_equal (page, "loading") && !g_str_equal (page, "problem"));
   gtk_widget_set_visible (self->transfer_box, n_transfers > 0);
-  if (inf_file_list_get_problem (self->list))
-    adw_status_page_set_description (self->problem, inf_file_list_get_problem (self->list));
+  if (inf_files_model_get_problem (self->list))
+    adw_status_page_set_description (self->problem, inf_files_model_get_problem (self->list));
 }
 
 static void
@@ -89,14 +90,14 @@ on_search_changed (InfClientFiles *self)
 
   g_free (self->folded);
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
-  inf_file_list_look (self->list, text);
+  inf_files_model_look (self->list, text);
   refilter (self);
 }
 
 static void
 on_reload (InfClientFiles *self)
 {
-  inf_file_list_reload (self->list);
+  inf_files_model_reload (self->list);
 }
 
 static void
@@ -144,7 +145,7 @@ inf_client_files_map (GtkWidget *widget)
 
   GTK_WIDGET_CLASS (inf_client_files_parent_class)->map (widget);
   if (self->list)
-    inf_file_list_reload (self->list);
+    inf_files_model_reload (self->list);
 }
 
 static void
@@ -155,7 +156,7 @@ inf_client_files_dispose (GObject *object)
   if (self->list)
     {
       g_signal_handlers_disconnect_by_data (self->list, self);
-      g_signal_handlers_disconnect_by_data (inf_file_list_get_transfers (self->list), self);
+      g_signal_handlers_disconnect_by_data (inf_files_model_get_transfers (self->list), self);
     }
   if (self->shown)
     g_signal_handlers_disconnect_by_data (self->shown, self);
@@ -227,19 +228,19 @@ inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
   g_return_if_fail (!self->model);
 
   self->model = g_object_ref (model);
-  self->list = inf_file_list_new (inf_client_model_get_service (model));
+  self->list = inf_files_model_new (inf_client_model_get_service (model));
   self->filter = gtk_custom_filter_new (matches, self, NULL);
-  g_list_store_append (both, inf_file_list_get_files (self->list));
-  g_list_store_append (both, inf_file_list_get_found (self->list));
+  g_list_store_append (both, inf_files_model_get_files (self->list));
+  g_list_store_append (both, inf_files_model_get_found (self->list));
   self->shown = G_LIST_MODEL (gtk_filter_list_model_new (
       G_LIST_MODEL (gtk_flatten_list_model_new (G_LIST_MODEL (both))), GTK_FILTER (self->filter)));
   selection = gtk_no_selection_new (g_object_ref (self->shown));
   gtk_list_view_set_model (self->files, GTK_SELECTION_MODEL (selection));
-  gtk_list_box_bind_model (self->transfers, inf_file_list_get_transfers (self->list),
+  gtk_list_box_bind_model (self->transfers, inf_files_model_get_transfers (self->list),
                            make_transfer_row, NULL, NULL);
   g_signal_connect_swapped (self->list, "changed", G_CALLBACK (update), self);
   g_signal_connect_swapped (self->shown, "items-changed", G_CALLBACK (update), self);
-  g_signal_connect_swapped (inf_file_list_get_transfers (self->list), "items-changed",
+  g_signal_connect_swapped (inf_files_model_get_transfers (self->list), "items-changed",
                             G_CALLBACK (update), self);
   update (self);
 }
@@ -268,16 +269,7 @@ inf_client_files_get_proxy (InfClientFiles *self)
 InfFileItem *
 inf_client_files_find (InfClientFiles *self, const char *sha256)
 {
-  GListModel *files = inf_file_list_get_files (self->list);
-
-  for (guint i = 0; i < g_list_model_get_n_items (files); i++)
-    {
-      g_autoptr (InfFileItem) item = g_list_model_get_item (files, i);
-      /* the list keeps it */
-      if (g_str_equal (inf_file_item_get_facts (item)->sha256, sha256))
-        return item;
-    }
-  return NULL;
+  return inf_keyed_list_find (INF_KEYED_LIST (inf_files_model_get_files (self->list)), sha256);
 }
 
 /* Shows @message for a moment. */
@@ -309,7 +301,7 @@ show_copy (InfClientFiles *self, InfCopying *copying)
   g_variant_dict_insert (&dict, "got", "t", inf_copying_get_done_bytes (copying));
   g_variant_dict_insert (&dict, "began-unix", "x", inf_copying_get_began_unix (copying));
   transfer = g_variant_ref_sink (g_variant_dict_end (&dict));
-  inf_file_list_take_transfer (self->list, transfer);
+  inf_files_model_take_transfer (self->list, transfer);
 }
 
 static void
@@ -354,7 +346,7 @@ void
 inf_client_files_end_copy (InfClientFiles *self, InfCopying *copying)
 {
   if (self->list)
-    inf_file_list_drop_transfer (self->list, inf_copying_get_id (copying));
+    inf_files_model_drop_transfer (self->list, inf_copying_get_id (copying));
   g_ptr_array_remove (self->copies, copying);
 }
 

@@ -15,13 +15,11 @@
  */
 struct _InfJobList
 {
-  GObject parent_instance;
+  InfKeyedList parent_instance;
 
   InfService *service;
   InfDBusJobs1 *jobs; /* (nullable): who is followed */
   GCancellable *cancellable;
-  GListStore *store;
-  GHashTable *by_id;  /* to InfJobItem, which the store keeps */
   GHashTable *active; /* set of InfJobItem */
   GHashTable *unseen; /* (nullable): set of InfJobItem that the loading has not come upon yet */
   guint n_loaded;
@@ -39,110 +37,45 @@ enum
 
 static guint signals[N_SIGNALS];
 
-static void inf_job_list_model_init (GListModelInterface *iface);
+G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 
-G_DEFINE_FINAL_TYPE_WITH_CODE (InfJobList, inf_job_list, G_TYPE_OBJECT,
-                               G_IMPLEMENT_INTERFACE (G_TYPE_LIST_MODEL, inf_job_list_model_init))
-
-static GType
-inf_job_list_get_item_type (GListModel *model)
-{
-  return INF_TYPE_JOB_ITEM;
-}
-
-static guint
-inf_job_list_get_n_items (GListModel *model)
-{
-  return g_list_model_get_n_items (G_LIST_MODEL (INF_JOB_LIST (model)->store));
-}
-
-static gpointer
-inf_job_list_get_item (GListModel *model, guint position)
-{
-  return g_list_model_get_item (G_LIST_MODEL (INF_JOB_LIST (model)->store), position);
-}
-
+/* After the list has taken a description of it. */
 static void
-inf_job_list_model_init (GListModelInterface *iface)
+note_job (InfJobList *self, InfJobItem *item, gboolean is_news)
 {
-  iface->get_item_type = inf_job_list_get_item_type;
-  iface->get_n_items = inf_job_list_get_n_items;
-  iface->get_item = inf_job_list_get_item;
-}
+  gboolean is_over = inf_job_facts_is_over (inf_job_item_get_facts (item));
+  gboolean has_ended = is_over && g_hash_table_remove (self->active, item);
+  gboolean was_known = self->unseen && g_hash_table_remove (self->unseen, item);
 
-static void
-note_activity (InfJobList *self, InfJobItem *item)
-{
-  if (inf_job_facts_is_over (inf_job_item_get_facts (item)))
-    g_hash_table_remove (self->active, item);
-  else
+  if (!is_over)
     g_hash_table_add (self->active, item);
-}
-
-static void
-update_item (InfJobList *self, InfJobItem *item, GVariant *job)
-{
-  gboolean was_over = inf_job_facts_is_over (inf_job_item_get_facts (item));
-
-  inf_job_item_update (item, job);
-  note_activity (self, item);
-  g_signal_emit (self, signals[JOB_CHANGED], 0, item);
-  if (!was_over && inf_job_facts_is_over (inf_job_item_get_facts (item)))
+  if (is_news || was_known || has_ended)
+    g_signal_emit (self, signals[JOB_CHANGED], 0, item);
+  if (has_ended)
     g_signal_emit (self, signals[JOB_ENDED], 0, item);
-}
-
-/* Returns: (transfer full) (nullable): a new item; %NULL when @job is known, and is updated */
-static InfJobItem *
-take_job (InfJobList *self, GVariant *job)
-{
-  const char *id = "";
-  InfJobItem *item;
-
-  g_variant_lookup (job, "id", "&s", &id);
-  item = g_hash_table_lookup (self->by_id, id);
-  if (item)
-    {
-      if (self->unseen)
-        g_hash_table_remove (self->unseen, item);
-      update_item (self, item, job);
-      return NULL;
-    }
-  if (!*id)
-    return NULL;
-  item = inf_job_item_new (job);
-  g_hash_table_insert (self->by_id, (char *)inf_job_item_get_id (item), item);
-  note_activity (self, item);
-  return item;
 }
 
 static void
 on_job_changed (InfDBusJobs1 *jobs, const char *id, GVariant *job, gpointer user_data)
 {
-  InfJobList *self = user_data;
-  g_autoptr (InfJobItem) item = take_job (self, job);
+  InfJobItem *item = inf_keyed_list_take (user_data, job, INF_LIST_FIRST);
 
-  if (!item)
-    return;
-  g_list_store_insert (self->store, 0, item);
-  g_signal_emit (self, signals[JOB_CHANGED], 0, item);
+  if (item)
+    note_job (user_data, item, TRUE);
 }
 
 static void
 remove_item (InfJobList *self, InfJobItem *item)
 {
-  guint position;
-
   g_hash_table_remove (self->active, item);
-  g_hash_table_remove (self->by_id, inf_job_item_get_id (item));
-  if (g_list_store_find (self->store, item, &position))
-    g_list_store_remove (self->store, position);
+  inf_keyed_list_remove (INF_KEYED_LIST (self), inf_job_item_get_id (item));
 }
 
 static void
 on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
 {
   InfJobList *self = user_data;
-  InfJobItem *item = g_hash_table_lookup (self->by_id, id);
+  InfJobItem *item = inf_job_list_find (self, id);
 
   if (item && self->unseen)
     g_hash_table_remove (self->unseen, item);
@@ -170,19 +103,15 @@ static void load_page (InfJobList *self);
 static void
 take_page (InfJobList *self, GVariant *page)
 {
-  g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (g_object_unref);
-
+  inf_keyed_list_take_all (INF_KEYED_LIST (self), page, INF_LIST_LAST);
   for (gsize i = 0; i < g_variant_n_children (page); i++)
     {
       g_autoptr (GVariant) job = g_variant_get_child_value (page, i);
-      InfJobItem *item = take_job (self, job);
+      const char *id;
 
-      if (item)
-        g_ptr_array_add (items, item);
+      if (g_variant_lookup (job, "id", "&s", &id))
+        note_job (self, inf_job_list_find (self, id), FALSE);
     }
-  if (items->len)
-    g_list_store_splice (self->store, g_list_model_get_n_items (G_LIST_MODEL (self->store)), 0,
-                         items->pdata, items->len);
 }
 
 static void
@@ -237,7 +166,7 @@ stop (InfJobList *self)
 void
 inf_job_list_reload (InfJobList *self)
 {
-  guint n_items = g_list_model_get_n_items (G_LIST_MODEL (self->store));
+  guint n_items = g_list_model_get_n_items (G_LIST_MODEL (self));
 
   if (!self->jobs)
     return;
@@ -250,7 +179,7 @@ inf_job_list_reload (InfJobList *self)
   self->unseen = g_hash_table_new (NULL, NULL);
   for (guint i = 0; i < n_items; i++)
     {
-      g_autoptr (InfJobItem) item = g_list_model_get_item (G_LIST_MODEL (self->store), i);
+      g_autoptr (InfJobItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
       g_hash_table_add (self->unseen, item);
     }
   self->n_loaded = 0;
@@ -292,8 +221,6 @@ inf_job_list_dispose (GObject *object)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_clear_object (&self->service);
   g_clear_pointer (&self->active, g_hash_table_unref);
-  g_clear_pointer (&self->by_id, g_hash_table_unref);
-  g_clear_object (&self->store);
   g_clear_pointer (&self->problem, g_free);
   G_OBJECT_CLASS (inf_job_list_parent_class)->dispose (object);
 }
@@ -312,19 +239,11 @@ inf_job_list_class_init (InfJobListClass *klass)
 }
 
 static void
-on_items_changed (GListModel *store, guint position, guint removed, guint added, gpointer user_data)
-{
-  g_list_model_items_changed (user_data, position, removed, added);
-}
-
-static void
 inf_job_list_init (InfJobList *self)
 {
-  self->store = g_list_store_new (INF_TYPE_JOB_ITEM);
-  /* keyed by the strings of the items */
-  self->by_id = g_hash_table_new (g_str_hash, g_str_equal);
+  inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_JOB_ITEM, "id",
+                         (InfItemNewFunc)inf_job_item_new, (InfItemUpdateFunc)inf_job_item_update);
   self->active = g_hash_table_new (NULL, NULL);
-  g_signal_connect (self->store, "items-changed", G_CALLBACK (on_items_changed), self);
 }
 
 /* Returns: (transfer full): an empty list, which follows nobody yet */
@@ -338,7 +257,7 @@ inf_job_list_new (void)
 InfJobItem *
 inf_job_list_find (InfJobList *self, const char *id)
 {
-  return g_hash_table_lookup (self->by_id, id);
+  return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
 /* Returns: whether all jobs have come once */

@@ -2,6 +2,7 @@
 
 #include "client-app/jobs/inf-job-item.h"
 #include "widgets/app/inf-service.h"
+#include "widgets/inf-keyed-list.h"
 
 #include <gio/gio.h>
 
@@ -9,7 +10,7 @@ G_BEGIN_DECLS
 
 #define INF_TYPE_JOB_LIST (inf_job_list_get_type ())
 
-G_DECLARE_FINAL_TYPE (InfJobList, inf_job_list, INF, JOB_LIST, GObject)
+G_DECLARE_FINAL_TYPE (InfJobList, inf_job_list, INF, JOB_LIST, InfKeyedList)
 
 InfJobList *inf_job_list_new (void);
 

@@ -1,6 +1,7 @@
 #include "client-app/results/inf-result-list.h"
 
 #include "common/inf-error.h"
+#include "widgets/inf-keyed-list.h"
 
 /**
  * InfResultList:
@@ -14,8 +15,7 @@ struct _InfResultList
 
   InfService *service;
   GCancellable *cancellable; /* of all calls to this infinityd */
-  GListStore *store;
-  GHashTable *by_name; /* to InfResultItem, which the store keeps */
+  InfKeyedList *items;
   gboolean is_loaded;
   char *problem;
 };
@@ -36,58 +36,6 @@ emit_changed (InfResultList *self)
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
-/* Takes a result that is new, or new of one that is known. */
-static void
-take (InfResultList *self, GVariant *result)
-{
-  const char *name = "";
-  InfResultItem *known;
-  g_autoptr (InfResultItem) item = NULL;
-
-  g_variant_lookup (result, "name", "&s", &name);
-  known = g_hash_table_lookup (self->by_name, name);
-  if (known)
-    {
-      inf_result_item_update (known, result);
-      return;
-    }
-  item = inf_result_item_new (result);
-  g_hash_table_insert (self->by_name, g_strdup (inf_result_item_get_name (item)), item);
-  g_list_store_append (self->store, item);
-}
-
-static void
-drop (InfResultList *self, const char *name)
-{
-  InfResultItem *item = g_hash_table_lookup (self->by_name, name);
-  guint position;
-
-  if (!item)
-    return;
-  g_hash_table_remove (self->by_name, name);
-  if (g_list_store_find (self->store, item, &position))
-    g_list_store_remove (self->store, position);
-}
-
-static void
-replace (InfResultList *self, GVariant *results)
-{
-  g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (g_object_unref);
-  GVariantIter iter;
-  GVariant *result;
-
-  g_hash_table_remove_all (self->by_name);
-  g_variant_iter_init (&iter, results);
-  while (g_variant_iter_loop (&iter, "@a{sv}", &result))
-    {
-      InfResultItem *item = inf_result_item_new (result);
-      g_ptr_array_add (items, item);
-      g_hash_table_insert (self->by_name, g_strdup (inf_result_item_get_name (item)), item);
-    }
-  g_list_store_splice (self->store, 0, g_list_model_get_n_items (G_LIST_MODEL (self->store)),
-                       items->pdata, items->len);
-}
-
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -97,7 +45,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &results, result, &error))
     {
-      replace (self, results);
+      inf_keyed_list_replace (self->items, results);
       self->is_loaded = TRUE;
     }
   else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
@@ -126,9 +74,9 @@ on_got (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) got = NULL;
 
   if (inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (source), &got, result, &error))
-    take (self, got);
+    inf_keyed_list_take (self->items, got, INF_LIST_LAST);
   else if (inf_error_is_not_found (error))
-    drop (self, name);
+    inf_keyed_list_remove (self->items, name);
   else
     return;
   emit_changed (self);
@@ -180,8 +128,7 @@ inf_result_list_dispose (GObject *object)
     g_signal_handlers_disconnect_by_data (self->service, self);
   end (self);
   g_clear_object (&self->service);
-  g_clear_object (&self->store);
-  g_clear_pointer (&self->by_name, g_hash_table_unref);
+  g_clear_object (&self->items);
   G_OBJECT_CLASS (inf_result_list_parent_class)->dispose (object);
 }
 
@@ -197,8 +144,9 @@ inf_result_list_class_init (InfResultListClass *klass)
 static void
 inf_result_list_init (InfResultList *self)
 {
-  self->store = g_list_store_new (INF_TYPE_RESULT_ITEM);
-  self->by_name = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->items
+      = inf_keyed_list_new (INF_TYPE_RESULT_ITEM, "name", (InfItemNewFunc)inf_result_item_new,
+                            (InfItemUpdateFunc)inf_result_item_update);
 }
 
 /* Returns: (transfer full): the results of what @service reaches, also after it came back */
@@ -230,14 +178,14 @@ inf_result_list_get_problem (InfResultList *self)
 InfResultItem *
 inf_result_list_find (InfResultList *self, const char *name)
 {
-  return g_hash_table_lookup (self->by_name, name);
+  return inf_keyed_list_find (self->items, name);
 }
 
 /* Returns: (transfer none): of #InfResultItem, in no order */
 GListModel *
 inf_result_list_get_items (InfResultList *self)
 {
-  return G_LIST_MODEL (self->store);
+  return G_LIST_MODEL (self->items);
 }
 
 /* Asks again, after a problem. */

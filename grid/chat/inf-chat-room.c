@@ -749,21 +749,21 @@ inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action)
 static void
 person_clear (gpointer data)
 {
-  inf_certificate_unref (((InfChatPerson *)data)->certificate);
+  inf_certificate_unref (((InfChatAttendee *)data)->certificate);
 }
 
 /**
  * inf_chat_room_list_people:
  * @room: a room
  *
- * Returns: (transfer full) (element-type InfChatPerson): who is there, in the order in which they
+ * Returns: (transfer full) (element-type InfChatAttendee): who is there, in the order in which they
  *   came; each member once
  */
 GArray *
 inf_chat_room_list_people (const InfChatRoom *room)
 {
   g_autoptr (GHashTable) listed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
-  GArray *people = g_array_new (FALSE, FALSE, sizeof (InfChatPerson));
+  GArray *people = g_array_new (FALSE, FALSE, sizeof (InfChatAttendee));
 
   g_array_set_clear_func (people, person_clear);
   for (guint i = 0; i < room->guests->len; i++)
@@ -771,7 +771,7 @@ inf_chat_room_list_people (const InfChatRoom *room)
       Guest *guest = room->guests->pdata[i];
       if (guest->state != IN || !g_hash_table_add (listed, &guest->peer))
         continue;
-      InfChatPerson person
+      InfChatAttendee person
           = { inf_certificate_ref (guest->certificate), guest->way, guest->since_unix_us };
       g_array_append_val (people, person);
     }

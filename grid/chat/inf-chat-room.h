@@ -30,7 +30,7 @@ typedef enum
 const char *inf_chat_way_to_text (InfChatWay way);
 
 /**
- * InfChatPerson:
+ * InfChatAttendee:
  * @author: the member's certificate
  * @way: how it came, the last time
  * @since_unix_us: since when it is there
@@ -40,7 +40,7 @@ typedef struct
   InfCertificate *certificate;
   InfChatWay way;
   gint64 since_unix_us;
-} InfChatPerson;
+} InfChatAttendee;
 
 /**
  * InfChatAction:

@@ -165,7 +165,7 @@ inf_chat_server_describe (InfChatServer *server)
 
   for (guint i = 0; i < people->len; i++)
     {
-      const InfChatPerson *person = &g_array_index (people, InfChatPerson, i);
+      const InfChatAttendee *person = &g_array_index (people, InfChatAttendee, i);
       g_ptr_array_add (place->people,
                        inf_chat_seen_new (inf_certificate_get_name (person->certificate),
                                           person->way, person->since_unix_us));

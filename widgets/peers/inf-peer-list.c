@@ -10,12 +10,10 @@
  */
 struct _InfPeerList
 {
-  GObject parent_instance;
+  InfKeyedList parent_instance;
 
   InfService *service;
   GCancellable *cancellable;
-  GListStore *store;
-  GHashTable *by_id; /* to InfPeerItem, which the store keeps */
   gboolean is_watched;
   gboolean is_loaded;
   char *problem;
@@ -29,36 +27,7 @@ enum
 
 static guint signals[N_SIGNALS];
 
-static void inf_peer_list_model_init (GListModelInterface *iface);
-
-G_DEFINE_FINAL_TYPE_WITH_CODE (InfPeerList, inf_peer_list, G_TYPE_OBJECT,
-                               G_IMPLEMENT_INTERFACE (G_TYPE_LIST_MODEL, inf_peer_list_model_init))
-
-static GType
-inf_peer_list_get_item_type (GListModel *model)
-{
-  return INF_TYPE_PEER_ITEM;
-}
-
-static guint
-inf_peer_list_get_n_items (GListModel *model)
-{
-  return g_list_model_get_n_items (G_LIST_MODEL (INF_PEER_LIST (model)->store));
-}
-
-static gpointer
-inf_peer_list_get_item (GListModel *model, guint position)
-{
-  return g_list_model_get_item (G_LIST_MODEL (INF_PEER_LIST (model)->store), position);
-}
-
-static void
-inf_peer_list_model_init (GListModelInterface *iface)
-{
-  iface->get_item_type = inf_peer_list_get_item_type;
-  iface->get_n_items = inf_peer_list_get_n_items;
-  iface->get_item = inf_peer_list_get_item;
-}
+G_DEFINE_FINAL_TYPE (InfPeerList, inf_peer_list, INF_TYPE_KEYED_LIST)
 
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -154,8 +123,6 @@ inf_peer_list_dispose (GObject *object)
       g_signal_handlers_disconnect_by_data (self->service, self);
     }
   g_clear_object (&self->service);
-  g_clear_object (&self->store);
-  g_clear_pointer (&self->by_id, g_hash_table_unref);
   g_clear_pointer (&self->problem, g_free);
   G_OBJECT_CLASS (inf_peer_list_parent_class)->dispose (object);
 }
@@ -170,18 +137,11 @@ inf_peer_list_class_init (InfPeerListClass *klass)
 }
 
 static void
-on_items_changed (GListModel *store, guint position, guint removed, guint added, gpointer user_data)
-{
-  g_list_model_items_changed (user_data, position, removed, added);
-}
-
-static void
 inf_peer_list_init (InfPeerList *self)
 {
-  self->store = g_list_store_new (INF_TYPE_PEER_ITEM);
-  /* keyed by the strings of the items */
-  self->by_id = g_hash_table_new (g_str_hash, g_str_equal);
-  g_signal_connect (self->store, "items-changed", G_CALLBACK (on_items_changed), self);
+  inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_PEER_ITEM, "id",
+                         (InfItemNewFunc)inf_peer_item_new,
+                         (InfItemUpdateFunc)inf_peer_item_update);
 }
 
 /* Returns: (transfer full): an empty list, which follows nobody yet */
@@ -195,20 +155,19 @@ inf_peer_list_new (void)
 InfPeerItem *
 inf_peer_list_find (InfPeerList *self, const char *id)
 {
-  return g_hash_table_lookup (self->by_id, id);
+  return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
 /* Returns: (transfer none) (nullable): this computer among them */
 InfPeerItem *
 inf_peer_list_get_self (InfPeerList *self)
 {
-  GHashTableIter iter;
-  gpointer item;
-
-  g_hash_table_iter_init (&iter, self->by_id);
-  while (g_hash_table_iter_next (&iter, NULL, &item))
-    if (g_str_equal (inf_peer_item_get_facts (item)->state, "self"))
-      return item;
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
+    {
+      g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
+      if (g_str_equal (inf_peer_item_get_facts (item)->state, "self"))
+        return item;
+    }
   return NULL;
 }
 
@@ -276,19 +235,7 @@ inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched)
 void
 inf_peer_list_replace (InfPeerList *self, GVariant *peers)
 {
-  g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (g_object_unref);
-  guint n_known = g_list_model_get_n_items (G_LIST_MODEL (self->store));
-
-  g_hash_table_remove_all (self->by_id);
-  for (gsize i = 0; i < g_variant_n_children (peers); i++)
-    {
-      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      InfPeerItem *item = inf_peer_item_new (peer);
-
-      g_ptr_array_add (items, item);
-      g_hash_table_insert (self->by_id, inf_peer_item_get_facts (item)->id, item);
-    }
-  g_list_store_splice (self->store, 0, n_known, items->pdata, items->len);
+  inf_keyed_list_replace (INF_KEYED_LIST (self), peers);
   self->is_loaded = TRUE;
   g_signal_emit (self, signals[LOADED], 0);
 }
@@ -303,18 +250,10 @@ void
 inf_peer_list_take (InfPeerList *self, const char *id, GVariant *told)
 {
   InfPeerItem *item = inf_peer_list_find (self, id);
-  const char *whole_id;
 
+  /* a change to an unknown peer has no id, and is dropped: the list that is on its way has it */
   if (item)
-    {
-      inf_peer_item_update (item, told);
-      return;
-    }
-  /* a part of what is not known is nobody; the list that is on its way has it */
-  if (!g_variant_lookup (told, "id", "&s", &whole_id))
-    return;
-  item = inf_peer_item_new (told);
-  g_hash_table_insert (self->by_id, inf_peer_item_get_facts (item)->id, item);
-  g_list_store_append (self->store, item);
-  g_object_unref (item);
+    inf_peer_item_update (item, told);
+  else
+    inf_keyed_list_take (INF_KEYED_LIST (self), told, INF_LIST_LAST);
 }

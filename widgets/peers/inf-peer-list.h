@@ -1,6 +1,7 @@
 #pragma once
 
 #include "widgets/app/inf-service.h"
+#include "widgets/inf-keyed-list.h"
 #include "widgets/peers/inf-peer-item.h"
 
 #include <gio/gio.h>
@@ -9,7 +10,7 @@ G_BEGIN_DECLS
 
 #define INF_TYPE_PEER_LIST (inf_peer_list_get_type ())
 
-G_DECLARE_FINAL_TYPE (InfPeerList, inf_peer_list, INF, PEER_LIST, GObject)
+G_DECLARE_FINAL_TYPE (InfPeerList, inf_peer_list, INF, PEER_LIST, InfKeyedList)
 
 InfPeerList *inf_peer_list_new (void);
 

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <gio/gio.h>
+
+G_BEGIN_DECLS
+
+#define INF_TYPE_KEYED_LIST (inf_keyed_list_get_type ())
+G_DECLARE_DERIVABLE_TYPE (InfKeyedList, inf_keyed_list, INF, KEYED_LIST, GObject)
+
+/**
+ * InfKeyedList:
+ *
+ * A #GListModel of things that infinityd describes as `a{sv}`, each found by a key and updated in
+ * place. Jobs, results, files, transfers and peers are kept in one.
+ */
+struct _InfKeyedListClass
+{
+  GObjectClass parent_class;
+};
+
+typedef gpointer (*InfItemNewFunc) (GVariant *told);
+typedef void (*InfItemUpdateFunc) (gpointer item, GVariant *told);
+
+typedef enum
+{
+  INF_LIST_FIRST,
+  INF_LIST_LAST,
+} InfListEnd;
+
+InfKeyedList *inf_keyed_list_new (GType item_type, const char *key_name, InfItemNewFunc item_new,
+                                  InfItemUpdateFunc item_update);
+void inf_keyed_list_set_up (InfKeyedList *self, GType item_type, const char *key_name,
+                            InfItemNewFunc item_new, InfItemUpdateFunc item_update);
+
+gpointer inf_keyed_list_find (InfKeyedList *self, const char *key);
+
+gpointer inf_keyed_list_take (InfKeyedList *self, GVariant *told, InfListEnd end);
+void inf_keyed_list_take_all (InfKeyedList *self, GVariant *all, InfListEnd end);
+void inf_keyed_list_replace (InfKeyedList *self, GVariant *all);
+void inf_keyed_list_remove (InfKeyedList *self, const char *key);
+
+G_END_DECLS
