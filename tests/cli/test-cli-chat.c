@@ -55,17 +55,19 @@ test_each_line_of_a_pipe_is_said (Fixture *fixture, gconstpointer data)
 static void
 test_nothing_of_a_message_reaches_the_terminal (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) run = talk (fixture, "", NULL);
-  g_autoptr (InfCliRun) json = talk (fixture, "", "--json");
+  /* who says nothing may be gone before the room has told everything */
+  g_autoptr (InfCliRun) run = talk (fixture, "hello\n", NULL);
+  g_autoptr (InfCliRun) json = talk (fixture, "hello\n", "--json");
 
   inf_cli_assert_contains (run->out->str, "ash: a \\x1b[31m red \\u202e line\n    and another\n");
   inf_cli_assert_contains (json->out->str, "\"a \\u001b[31m red \\u202e line\\nand another\"");
   g_assert_null (strchr (run->out->str, '\033'));
   g_assert_null (strchr (json->out->str, '\033'));
   /* one event a line */
-  g_assert_true (g_str_has_prefix (json->out->str, "{\""));
   g_auto (GStrv) lines = g_strsplit (json->out->str, "\n", -1);
-  g_assert_cmpuint (g_strv_length (lines), ==, 4);
+  g_assert_cmpuint (g_strv_length (lines), >, 4);
+  for (guint i = 0; lines[i + 1]; i++)
+    g_assert_true (g_str_has_prefix (lines[i], "{\"") && g_str_has_suffix (lines[i], "}"));
 }
 
 typedef struct
