@@ -39,9 +39,9 @@ static void
 test_ranks_and_hosts (void)
 {
   write_script ("where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
+  assert_prints ("infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
   assert_prints ("infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u", "elm\nfir\n");
   assert_prints ("infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort", "0 fir\n1 ash\n");
-  assert_prints ("infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
   assert_prints ("infinity run --host yew ./where", "*yew: no member has this name*");
   assert_prints ("infinity run -n 5 -N 2 --slots 2 ./where", "*5 ranks don't fit*");
 }
