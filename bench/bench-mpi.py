@@ -20,9 +20,11 @@ def by_infinity(lab, n_hosts, *command):
 
 
 def by_mpiexec(lab, n_hosts, *command):
-    """At its best: each host sees all cores, so ranks are not bound, and yield where there are more of them than cores."""
+    """At its best: each host sees all cores, so ranks are not bound, and yield where there are more of them than cores;
+    and they look at their sockets as often as a job's do."""
     is_crowded = n_hosts > len(os.sched_getaffinity(0))
-    return [*lab.enter(SUBMITTER, "--net", "--uts"), "mpiexec", "--allow-run-as-root", *remote_shell(write_agent(lab)),
+    return [*lab.enter(SUBMITTER, "--net", "--uts"), f"TMPDIR={lab.directory}", "mpiexec", "--allow-run-as-root",
+            *remote_shell(write_agent(lab)), "--mca", "mpi_event_tick_rate", "5",
             "--bind-to", "none", "--mca", "pml", "ob1", "--mca", "btl", "self,tcp", "--mca", "mpi_yield_when_idle", str(int(is_crowded)),
             "-x", "OMP_NUM_THREADS=1", "--wdir", lab.directory, "--host", ",".join(lab.hosts[1:1 + n_hosts]), *command]
 
