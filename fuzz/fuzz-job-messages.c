@@ -40,6 +40,8 @@ try_control (GBytes *bytes)
   InfLeaseStop stop;
   InfLeaseStopped stopped;
   InfLeaseLook look;
+  InfSlotWish wish;
+  InfSlotOffer offer;
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
   if (inf_lease_payload_decode (&payload, bytes, INF_KIND_LEASE_PAY, NULL))
@@ -50,6 +52,8 @@ try_control (GBytes *bytes)
     inf_lease_stopped_clear (&stopped);
   if (inf_lease_look_decode (&look, bytes, NULL))
     inf_lease_look_clear (&look);
+  inf_slot_wish_decode (&wish, bytes, NULL);
+  inf_slot_offer_decode (&offer, bytes, NULL);
   inf_lease_paid_decode (&paid, bytes, NULL);
   if (inf_lease_moved_decode (&moved, bytes, NULL))
     g_assert_cmpuint (moved.done_bytes, <=, moved.size_bytes);

@@ -121,6 +121,9 @@ describe_obstacle (GVariant *cause)
   if (g_str_equal (code, "other-open-mpi"))
     return g_strdup_printf (_ ("has Open MPI %s, %s is needed"), get_text (cause, "version"),
                             get_text (cause, "needed"));
+  if (g_str_equal (code, "can-not-reach"))
+    /* Translators: %s is another computer */
+    return g_strdup_printf (_ ("can’t reach %s"), get_text (cause, "other"));
   if (g_str_equal (code, "not-offered"))
     /* Translators: %s is a program */
     return g_strdup_printf (_ ("does not offer %s"), get_text (cause, "program"));
@@ -261,6 +264,7 @@ describe_plain (const char *code)
     { "restarted", N_ ("Infinity was restarted meanwhile.") },
     { "node-stopped", N_ ("Infinity was stopped on this computer while it ran.") },
     { "credits-out", N_ ("The credits ran out.") },
+    { "not-its-turn", N_ ("Jobs that were submitted earlier get the next free slots.") },
     { "waited-too-long", N_ ("It waited a week for hosts.") },
     { "cancelled", N_ ("It was cancelled.") },
     { "node-failed", N_ ("This computer could not write down what the job needs.") },

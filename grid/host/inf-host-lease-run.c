@@ -49,15 +49,23 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
   check_answered (check, error);
 }
 
+typedef struct
+{
+  Check *check;
+  InfPeerId other;
+} Dialling;
+
+/* The client looks for the short id in the message, and plans the two apart. */
 static void
 on_linked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Check *check = user_data;
+  g_autofree Dialling *dialling = user_data;
+  g_autofree char *id = inf_peer_id_to_short (&dialling->other);
   g_autoptr (GError) error = NULL;
 
   if (!inf_links_connect_finish (INF_LINKS (source), result, &error))
-    g_prefix_error (&error, "can't reach another host of the job: ");
-  check_answered (check, error);
+    g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
+  check_answered (dialling->check, error);
 }
 
 static void
@@ -155,8 +163,10 @@ link_to_others (InfHostLease *self, Check *check)
         continue;
       g_autoptr (InfEndpoint) endpoint
           = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      Dialling dialling = { check, other->peer_id };
       check->pending++;
-      inf_links_connect_async (self->context->links, endpoint, self->cancellable, on_linked, check);
+      inf_links_connect_async (self->context->links, endpoint, self->cancellable, on_linked,
+                               g_memdup2 (&dialling, sizeof dialling));
     }
 }
 

@@ -40,12 +40,27 @@ check_containment (const InfHostPolicy *policy, const InfHostState *state,
   return g_strdup_printf ("it can't contain a job: %s", state->obstacle);
 }
 
+/**
+ * inf_host_policy_admits:
+ * @policy: what the owner wants
+ * @state: how the host stands
+ * @client: a member
+ *
+ * Returns: whether @client is among those from whom the owner takes jobs
+ */
+gboolean
+inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
+                        const InfPeerId *client)
+{
+  return !policy->allowed_clients || inf_peer_id_equal (client, &state->peer_id)
+         || g_hash_table_contains (policy->allowed_clients, client);
+}
+
 static char *
 check_client (const InfHostPolicy *policy, const InfHostState *state,
               const InfLeaseRequest *request, const InfPeerId *client)
 {
-  if (!policy->allowed_clients || inf_peer_id_equal (client, &state->peer_id)
-      || g_hash_table_contains (policy->allowed_clients, client))
+  if (inf_host_policy_admits (policy, state, client))
     return NULL;
   return g_strdup ("its owner takes jobs from chosen clients only; ask to be added");
 }
@@ -129,8 +144,10 @@ check_slots (const InfHostPolicy *policy, const InfHostState *state, const InfLe
 {
   guint free = policy->slots > state->slots_used ? policy->slots - state->slots_used : 0;
 
-  if (request->slots <= free)
+  if (request->slots + state->slots_kept <= free)
     return NULL;
+  if (request->slots <= free)
+    return g_strdup ("its free slots are kept for a job that has waited longer; try --wait");
   if (request->slots <= policy->slots)
     return g_strdup_printf ("%u of %u slots free, %u asked; try %s or later", free, policy->slots,
                             request->slots, free > 0 ? "fewer --slots" : "other hosts");

@@ -56,7 +56,8 @@ typedef struct
  * @is_draining: whether it is about to leave or quit
  * @obstacle: (nullable): why it can't contain a job; %NULL when it can
  * @slots_used: ranks of the leases that are open
- * @memory_used_bytes: memory promised to them
+ * @slots_kept: slots that go to clients who have waited longer than the one that asks
+ * @memory_used_bytes: memory promised to the open leases
  * @arch: (nullable): "x86_64"
  * @open_mpi_version: (nullable): "4.1.4"; %NULL without Open MPI
  * @offers: (nullable) (array zero-terminated=1): programs installed for jobs
@@ -70,6 +71,7 @@ typedef struct
   gboolean is_draining;
   const char *obstacle;
   guint slots_used;
+  guint slots_kept;
   guint64 memory_used_bytes;
   const char *arch;
   const char *open_mpi_version;
@@ -80,6 +82,8 @@ void inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequ
 gboolean inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfLeaseRequest *request, const InfPeerId *client,
                                  GError **error);
+gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
+                                 const InfPeerId *client);
 guint64 inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *state,
                                    const InfPeerId *client);
 void inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *state,

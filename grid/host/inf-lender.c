@@ -4,6 +4,7 @@
 #include "common/inf-tree.h"
 #include "grid/host/inf-host-lease-private.h"
 #include "grid/host/inf-libraries.h"
+#include "grid/host/inf-waiting-clients.h"
 
 #include <glib/gstdio.h>
 #include <sodium.h>
@@ -33,6 +34,7 @@ struct _InfLender
   GHashTable *leases; /* the id's bytes (a GBytes) → InfHostLease */
   GPtrArray *waiters; /* of GTask: until no lease is left */
   guint patience_timer;
+  InfWaitingClients *waiting_clients;
 };
 
 G_DEFINE_FINAL_TYPE (InfLender, inf_lender, G_TYPE_OBJECT)
@@ -53,6 +55,7 @@ inf_lender_finalize (GObject *object)
 
   g_clear_handle_id (&self->patience_timer, g_source_remove);
   g_ptr_array_unref (self->waiters);
+  inf_waiting_clients_free (self->waiting_clients);
   g_hash_table_unref (self->leases);
   g_free (self->node_name);
   g_free (self->paused_reason);
@@ -76,9 +79,27 @@ inf_lender_class_init (InfLenderClass *klass)
                                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
+static guint
+count_slots_for (const InfPeerId *client, gpointer user_data)
+{
+  InfLender *self = user_data;
+  guint slots = self->policy.slots;
+  GHashTableIter iter;
+  gpointer lease;
+
+  g_hash_table_iter_init (&iter, self->leases);
+  while (g_hash_table_iter_next (&iter, NULL, &lease))
+    if (inf_host_lease_holds_slots (lease) && !(client && inf_host_lease_is_client (lease, client)))
+      slots -= MIN (slots, inf_lease_get_terms (inf_host_lease_get_lease (lease))->slots);
+  return slots;
+}
+
 static void
 inf_lender_init (InfLender *self)
 {
+  self->waiting_clients = inf_waiting_clients_new (count_slots_for, self);
+  g_signal_connect_swapped (self, "capacity-changed", G_CALLBACK (inf_waiting_clients_offer),
+                            self->waiting_clients);
   self->leases = g_hash_table_new_full (g_bytes_hash, g_bytes_equal, (GDestroyNotify)g_bytes_unref,
                                         g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
@@ -248,6 +269,8 @@ on_request (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
+  state.slots_kept
+      = inf_waiting_clients_count_ahead (self->waiting_clients, inf_link_call_get_peer_id (call));
   inf_host_policy_complete_request (&self->policy, &request);
   if (!inf_host_policy_decide (&self->policy, &state, &request, inf_link_call_get_peer_id (call),
                                &error))
@@ -270,6 +293,17 @@ on_request (InfLinkCall *call, gpointer user_data)
       = sign_lease (self, &request, &state, inf_link_call_get_public_key (call));
   add_lease (self, lease, &request, inf_link_call_get_peer_id (call));
   inf_link_call_return (call, inf_lease_get_bytes (lease));
+}
+
+static void
+on_wait (InfLinkCall *call, gpointer user_data)
+{
+  InfLender *self = user_data;
+  InfHostState state = current_state (self);
+  gboolean is_admitted
+      = inf_host_policy_admits (&self->policy, &state, inf_link_call_get_peer_id (call));
+
+  inf_waiting_clients_serve (self->waiting_clients, call, is_admitted ? self->policy.slots : 0);
 }
 
 /* A lease is shown to its client alone. Returns NULL after the call was answered. */
@@ -562,6 +596,12 @@ on_client_gone (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
       inf_host_lease_client_gone (leases->pdata[i]);
 }
 
+static void
+on_link_down (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
+{
+  inf_waiting_clients_forget (INF_LENDER (user_data)->waiting_clients, peer_id);
+}
+
 /* Job directories that a killed daemon left. */
 static void
 sweep (InfLender *self)
@@ -593,7 +633,7 @@ inf_lender_new (InfJobContext *context, const char *node_name)
     { INF_METHOD_LEASE_STOP, on_stop },         { INF_METHOD_LEASE_OUTPUTS, on_outputs },
     { INF_METHOD_LEASE_CLOSE, on_close },       { INF_METHOD_LEASE_RELEASE, on_release },
     { INF_METHOD_LEASE_MOVED, on_moved_asked }, { INF_METHOD_LEASE_TERMINATE, on_terminate },
-    { INF_METHOD_LEASE_LOOK, on_look },
+    { INF_METHOD_LEASE_LOOK, on_look },         { INF_METHOD_SLOTS_WAIT, on_wait },
   };
   InfLender *self = g_object_new (INF_TYPE_LENDER, NULL);
 
@@ -604,6 +644,7 @@ inf_lender_new (InfJobContext *context, const char *node_name)
     inf_links_add_method (context->links, methods[i].method, INF_LINK_METHOD_MEMBERS,
                           methods[i].func, self, NULL);
   inf_links_add_service (context->links, INF_SERVICE_EXEC, on_exec, self, NULL);
+  g_signal_connect_object (context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_client_gone), self, 0);
   g_signal_connect_object (context->gossip, "peer-left", G_CALLBACK (on_client_gone), self, 0);
   return self;

@@ -12,6 +12,8 @@ grid_host_lib = static_library('inf-grid-host',
   'inf-libraries.c',
   'inf-live-files.c',
   'inf-meter-host.c',
+  'inf-waiting-clients.c',
+  'inf-waitlist.c',
   dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])
 
 grid_host_dep = declare_dependency(

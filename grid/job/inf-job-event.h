@@ -72,7 +72,8 @@ typedef struct
  * @INF_JOB_EVENT_NODE_STOPS: this node is about to end, and will find the job when it is back;
  * text: how. What has to be closed before is; a job that is planned then, or queued, is at rest
  * @INF_JOB_EVENT_CANCEL_REQUESTED: somebody wants it to end; text: who or why, or %NULL
- * @INF_JOB_EVENT_HOSTS_CHANGED: the grid's hosts changed; a queued job is planned anew
+ * @INF_JOB_EVENT_HOSTS_FOUND: a queued job's turn has come: it is planned anew
+ * @INF_JOB_EVENT_HOSTS_MISSING: code, text, cause: what a queued job waits for now
  * @INF_JOB_EVENT_TICK: inf_job_get_deadline_us() has passed
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case price
  * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, text, cause: the reason and what would satisfy; flag:
@@ -83,7 +84,8 @@ typedef struct
  * @INF_JOB_EVENT_STAGED: host
  * @INF_JOB_EVENT_STAGE_FAILED: host (or %NULL: a file here), code, text
  * @INF_JOB_EVENT_CHECKED: host
- * @INF_JOB_EVENT_CHECK_FAILED: host, code, text: in one line
+ * @INF_JOB_EVENT_CHECK_FAILED: host, code, text: in one line; flag: whether it can't reach
+ *   another host of the job, which the next plan will heed
  * @INF_JOB_EVENT_LAUNCHED: the program runs
  * @INF_JOB_EVENT_LAUNCH_FAILED: host (or %NULL), code, text
  * @INF_JOB_EVENT_PROGRAM_EXITED: status: as waitpid() gives; host: whose fault it is as far as is
@@ -116,7 +118,8 @@ typedef enum
   INF_JOB_EVENT_RESTARTED,
   INF_JOB_EVENT_NODE_STOPS,
   INF_JOB_EVENT_CANCEL_REQUESTED,
-  INF_JOB_EVENT_HOSTS_CHANGED,
+  INF_JOB_EVENT_HOSTS_FOUND,
+  INF_JOB_EVENT_HOSTS_MISSING,
   INF_JOB_EVENT_TICK,
   INF_JOB_EVENT_PLANNED,
   INF_JOB_EVENT_PLAN_IMPOSSIBLE,

@@ -282,6 +282,18 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
 }
 
 /**
+ * inf_job_get_excluded:
+ * @job: a job
+ *
+ * Returns: (transfer none) (element-type InfPeerId): all for whom inf_job_is_excluded() holds
+ */
+GPtrArray *
+inf_job_get_excluded (const InfJob *job)
+{
+  return job->excluded;
+}
+
+/**
  * inf_job_is_excluded:
  * @job: a job
  * @peer_id: a peer

@@ -8,7 +8,7 @@
  * answers that come too late. */
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
-#define REPLAN_INTERVAL_US (30 * G_USEC_PER_SEC)
+#define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
 /* A job that waits for a week is planned again and again; its history must not grow with that. */
 #define MAX_PAST_HOSTS 512
 #define MAX_MOVEMENT_BYTES 256
@@ -143,7 +143,9 @@ inf_job_turn_queue (InfJobTurn *turn, InfError code, const char *text, GVariant 
   job->outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_reason (job, code, text, cause);
   inf_job_set_problem (job, INF_ERROR_FAILED, NULL, NULL);
-  inf_job_turn_enter (turn, INF_JOB_QUEUED, REPLAN_INTERVAL_US);
+  inf_job_turn_enter (turn, INF_JOB_QUEUED,
+                      MAX_QUEUED_US
+                          - CLAMP (turn->unix_us - job->submitted_unix_us, 0, MAX_QUEUED_US));
 }
 
 static InfJobHost *

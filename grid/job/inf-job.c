@@ -7,7 +7,7 @@
  *
  *            ┌────────────────────── no hosts, the job waits ─────┐
  *            ▼                                                    │
- *  ──▶ QUEUED ──hosts changed──▶ PLANNING ──planned──▶ LEASING ──all leased──▶ STAGING
+ *  ──▶ QUEUED ───hosts found───▶ PLANNING ──planned──▶ LEASING ──all leased──▶ STAGING
  *                                 ▲    │                  │                      │
  *       another round: a lease    │    │ no hosts         │ refused              │ all staged
  *       refused, an attempt spoilt│    ▼                  ▼                      ▼
@@ -21,7 +21,7 @@
  *                                                      └──────┴── stop, exit ─ RUNNING
  *
  *  - Every state but QUEUED and KEEPING has a deadline, after which what is missing counts as
- *    failed; QUEUED is planned anew at its deadline, and given up after a week. KEEPING waits for
+ *    failed; QUEUED waits for its turn, and is given up after a week. KEEPING waits for
  *    nobody but this machine's disk.
  *  - DONE means that the result is on the disk. Where it can't be written, the job has failed, says
  *    why, and can be told to try again: what its hosts brought home is still there.
@@ -39,9 +39,7 @@
 #define STAGE_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
-#define REPLAN_PAUSE_US (1 * G_USEC_PER_SEC)
-#define REPLAN_INTERVAL_US (30 * G_USEC_PER_SEC)
-#define MAX_QUEUED_US (7 * 24 * 3600 * (gint64)G_USEC_PER_SEC)
+#define MAX_REGROUPINGS 8
 #define MAX_PROGRESS_BYTES 256
 
 /**
@@ -126,7 +124,11 @@ step_failed (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
   g_autofree char *text = inf_job_reason_of_host (host, event->text, otherwise[turn->job->state]);
   GVariant *cause = inf_job_cause_of_host (codes[turn->job->state], host, event->text);
 
-  if (host)
+  /* Nothing has run, and neither host is to blame: that costs no attempt. */
+  if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
+      && turn->job->refusals++ < MAX_REGROUPINGS)
+    inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+  else if (host)
     inf_job_turn_fail (turn, host, event->code, text, cause);
   else
     inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, event->code, text, cause);
@@ -267,26 +269,21 @@ in_queued (InfJobTurn *turn, const InfJobEvent *event)
       if (job->round == 0)
         inf_job_turn_begin_round (turn);
       return;
-    case INF_JOB_EVENT_HOSTS_CHANGED:
-      /* Many peers may change at once; one plan serves for all. */
+    case INF_JOB_EVENT_HOSTS_FOUND:
       if (job->round > 0)
-        job->deadline_us
-            = MIN (job->deadline_us,
-                   MAX (turn->now_us, job->deadline_us - REPLAN_INTERVAL_US + REPLAN_PAUSE_US));
-      if (job->round > 0 && turn->now_us >= job->deadline_us)
         inf_job_turn_begin_round (turn);
+      return;
+    case INF_JOB_EVENT_HOSTS_MISSING:
+      inf_job_set_reason (job, event->code, event->text, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
-      if (turn->unix_us - job->submitted_unix_us > MAX_QUEUED_US)
-        {
-          g_autofree char *text
-              = g_strdup_printf ("waited a week for hosts: %s", job->reason ? job->reason : "none");
-          inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS, text,
-                            inf_job_cause ("waited-too-long"));
-        }
-      else
-        inf_job_turn_begin_round (turn);
-      return;
+      {
+        g_autofree char *text
+            = g_strdup_printf ("waited a week for hosts: %s", job->reason ? job->reason : "none");
+        inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS, text,
+                          inf_job_cause ("waited-too-long"));
+        return;
+      }
     default:
       return;
     }

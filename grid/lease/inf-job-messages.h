@@ -4,6 +4,7 @@
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
+#include "grid/lease/inf-slot-offer.h"
 
 /* What a job's client and its hosts say to each other. A decoder takes any bytes and sets its
  * struct only when all of them hold what the struct promises. "ref" is a lease id alone; where no
@@ -24,7 +25,10 @@
 #define INF_METHOD_LEASE_RELEASE                                                                   \
   "lease.release" /* ref: a job id; every lease of it that is unused */
 
-/* Kinds for inf_wire_encode(); this folder has 100 to 129. */
+/* Promises nothing, and so does not wait for the disk as the others do. */
+#define INF_METHOD_SLOTS_WAIT "slots.wait" /* InfSlotWish → InfSlotOffer */
+
+/* Kinds for inf_wire_encode(); this folder has 100 to 129 and 230 to 239. */
 #define INF_KIND_LEASE_PREPARE 100
 #define INF_KIND_LEASE_PREPARED 101
 #define INF_KIND_LEASE_PAY 102
@@ -43,6 +47,8 @@
 #define INF_KIND_LEASE_MOVED 115
 #define INF_KIND_LEASE_TERMINATE 116
 #define INF_KIND_LEASE_LOOK 118
+#define INF_KIND_SLOT_WISH 230
+#define INF_KIND_SLOT_OFFER 231
 
 /* Services of channels */
 #define INF_SERVICE_EXEC "infinity-exec" /* InfExecHeader; ends with an exit status */

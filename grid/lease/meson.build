@@ -6,6 +6,7 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-lease-request.c',
   'inf-lease.c',
   'inf-price.c',
+  'inf-slot-offer.c',
   'inf-stored-list.c',
   'inf-voucher.c',
   dependencies: [grid_job_dep, files_dep])

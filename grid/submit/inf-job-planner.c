@@ -1,5 +1,7 @@
 #include "grid/submit/inf-job-planner.h"
 
+#include "grid/submit/inf-schedule.h"
+
 #include <string.h>
 
 static char *
@@ -13,10 +15,8 @@ open_mpi_series (const char *version)
 }
 
 static InfPlanCandidate
-candidate_of (const InfPeerInfo *info, const InfJob *job)
+candidate_of (const InfPeerInfo *info)
 {
-  gboolean excluded = job && inf_job_is_excluded (job, &info->id);
-
   return (InfPlanCandidate){
     .id = info->id,
     .name = info->name,
@@ -24,7 +24,6 @@ candidate_of (const InfPeerInfo *info, const InfJob *job)
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
     .is_hosting = info->hosting,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
-    .exclusion = excluded ? "it refused this job or failed it before" : NULL,
     .slots_total = info->slots_total,
     .slots_free = info->slots_free,
     .memory_bytes = info->memory_bytes,
@@ -49,36 +48,47 @@ launch_obstacle (const InfJobContext *context, const InfPeerInfo *self)
   return NULL;
 }
 
-/* Free slots are told by gossip, and up to some seconds late: where they don't suffice, the hosts
- * are asked all the same, and say themselves what they have. */
-static void
-trust_no_free_slots (InfPlanCandidate *candidates, guint n_candidates)
+/**
+ * inf_job_planner_init:
+ * @planner: (out caller-allocates): to be cleared
+ * @context: the node's; outlives @planner
+ */
+void
+inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
 {
-  for (guint i = 0; i < n_candidates; i++)
-    candidates[i].slots_free = candidates[i].slots_total;
+  planner->context = context;
+  planner->peers = inf_gossip_list (context->gossip);
+  planner->self = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
+  planner->series = open_mpi_series (planner->self->open_mpi_version);
+  planner->balance_ucredits = inf_ledger_get_balance (context->ledger);
+  planner->n_candidates = planner->peers->len;
+  planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
+  for (guint i = 0; i < planner->n_candidates; i++)
+    planner->candidates[i] = candidate_of (planner->peers->pdata[i]);
+}
+
+void
+inf_job_planner_clear (InfJobPlanner *planner)
+{
+  g_clear_pointer (&planner->candidates, g_free);
+  g_clear_pointer (&planner->series, g_free);
+  g_clear_pointer (&planner->self, inf_peer_info_unref);
+  g_clear_pointer (&planner->peers, g_ptr_array_unref);
 }
 
 /**
- * inf_job_planner_plan:
- * @context: the node's
+ * inf_job_planner_make_request:
+ * @planner: a planner
  * @spec: what is to run
- * @job: (nullable): whose excluded hosts are left out
  *
- * Returns: (transfer full): the plan with the peers as they are known now
+ * Returns: what a plan has to satisfy; it borrows from both
  */
-InfPlan *
-inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec, const InfJob *job)
+InfPlanRequest
+inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
 {
-  g_autoptr (GPtrArray) peers = inf_gossip_list (context->gossip);
-  g_autoptr (InfPeerInfo) self
-      = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
-  g_autofree InfPlanCandidate *candidates = g_new0 (InfPlanCandidate, peers->len);
-  g_autofree char *series = open_mpi_series (self->open_mpi_version);
   gboolean installed = spec->kind == INF_PROGRAM_INSTALLED;
 
-  for (guint i = 0; i < peers->len; i++)
-    candidates[i] = candidate_of (peers->pdata[i], job);
-  InfPlanRequest request = {
+  return (InfPlanRequest){
     .nodes = spec->nodes,
     .slots_per_node = spec->slots,
     .ranks = inf_job_spec_count_ranks (spec),
@@ -87,19 +97,31 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec, cons
     .memory_bytes = spec->memory_bytes,
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,
-    .balance_ucredits = inf_ledger_get_balance (context->ledger),
+    .balance_ucredits = planner->balance_ucredits,
     .program = installed ? spec->program : NULL,
-    .arch = installed ? NULL : self->arch,
-    .open_mpi_series = series,
+    .arch = installed ? NULL : planner->self->arch,
+    .open_mpi_series = planner->series,
     .internet = spec->internet,
-    .launch_obstacle = launch_obstacle (context, self),
+    .launch_obstacle = launch_obstacle (planner->context, planner->self),
   };
-  g_autoptr (InfPlan) plan = inf_plan_new (&request, candidates, peers->len);
-  if (inf_plan_is_possible (plan))
-    return g_steal_pointer (&plan);
-  trust_no_free_slots (candidates, peers->len);
-  g_autoptr (InfPlan) hopeful = inf_plan_new (&request, candidates, peers->len);
-  return inf_plan_is_possible (hopeful) ? g_steal_pointer (&hopeful) : g_steal_pointer (&plan);
+}
+
+/**
+ * inf_job_planner_plan:
+ * @context: the node's
+ * @spec: what is to run
+ *
+ * Returns: (transfer full): the plan with the peers as they are known now, if no other job waited
+ */
+InfPlan *
+inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfScheduleJob job = { .request = inf_job_planner_make_request (&planner, spec) };
+  g_autoptr (InfSchedule) schedule = inf_schedule_new (planner.candidates, planner.n_candidates);
+  return inf_schedule_place (schedule, &job);
 }
 
 /**

@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/lease/inf-job-messages.h"
+#include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-planner.h"
 #include "grid/submit/inf-job-log.h"
 
@@ -24,6 +25,7 @@ struct _InfJobQueue
 
   InfJobContext *context;
   InfJobKeeper keeper;
+  InfDispatcher *dispatcher;
   gboolean is_closing; /* no job is taken any more */
   GHashTable *runners; /* a job's id text → InfJobRunner, of the jobs that are under way */
   GPtrArray *waiters;  /* of GTask: cancellations */
@@ -50,6 +52,7 @@ inf_job_queue_finalize (GObject *object)
 
   g_clear_handle_id (&self->deliver_timer, g_source_remove);
   g_clear_handle_id (&self->stop_timer, g_source_remove);
+  inf_dispatcher_free (self->dispatcher);
   g_hash_table_unref (self->runners);
   g_ptr_array_unref (self->waiters);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -90,6 +93,7 @@ inf_job_queue_new (InfJobContext *context, const InfJobKeeper *keeper)
 
   self->context = inf_job_context_ref (context);
   self->keeper = *keeper;
+  self->dispatcher = inf_dispatcher_new (context);
   return self;
 }
 
@@ -210,6 +214,7 @@ run (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
   g_signal_connect_object (runner, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner, "finished", G_CALLBACK (on_finished), self, 0);
   inf_job_runner_take_stdin (runner, in);
+  inf_dispatcher_add (self->dispatcher, runner);
   inf_job_runner_begin (runner, type);
 }
 
@@ -232,7 +237,8 @@ inf_job_queue_resume (InfJobQueue *jobs)
       jobs->context->job_store, INF_JOB_FILTER_ACTIVE, 0, MAX_RESUMED, NULL, &error);
   if (!unfinished)
     g_warning ("unfinished jobs can't be read: %s", error->message);
-  for (guint i = 0; unfinished && i < inf_job_rows_get_n (unfinished); i++)
+  /* the oldest first, as they were in the queue */
+  for (guint i = unfinished ? inf_job_rows_get_n (unfinished) : 0; i-- > 0;)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (unfinished, i);
       if (job)
@@ -260,6 +266,7 @@ tell_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, const 
 
   for (guint i = 0; i < runners->len; i++)
     inf_job_runner_host_lost (runners->pdata[i], peer_id, is_dead, how);
+  inf_dispatcher_peers_changed (self->dispatcher);
 }
 
 static void
@@ -287,6 +294,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data
 
   for (guint i = 0; i < runners->len; i++)
     inf_job_runner_hosts_changed (runners->pdata[i]);
+  inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
 /* A settlement on its way to a host that never confirmed it. */

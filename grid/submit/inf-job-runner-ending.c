@@ -131,6 +131,7 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
 
   if (inf_lease_client_stop_finish (client, result, &error))
     {
+      g_signal_emit_by_name (self, "slots-changed");
       tell_own_end (answer, client);
       inf_lease_client_collect_async (client, inf_job_get_spec (self->job), self->cancellable,
                                       on_collected, answer);

@@ -70,40 +70,79 @@ planned_host (InfJobRunner *self, const InfPeerId *id)
   return NULL;
 }
 
-static gboolean
-tell_plan (gpointer user_data)
+/**
+ * inf_job_runner_wants_hosts:
+ * @runner: a runner
+ *
+ * Returns: whether its job waits for inf_job_runner_follow_plan()
+ */
+gboolean
+inf_job_runner_wants_hosts (InfJobRunner *runner)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
-  g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
-  InfJobEvent event = { .type = INF_JOB_EVENT_PLANNED, .round = answer->round, .hosts = hosts };
+  return inf_job_get_state (runner->job) <= INF_JOB_PLANNING && runner->restart_timer == 0
+         && !runner->is_at_rest;
+}
 
-  g_clear_pointer (&self->plan, inf_plan_free);
-  self->plan = inf_job_planner_plan (self->context, inf_job_get_spec (self->job), self->job);
-  if (!inf_plan_is_possible (self->plan))
+/**
+ * inf_job_runner_holds_slots:
+ * @runner: a runner
+ * @host: one of its job's hosts
+ *
+ * Returns: whether the job has slots there, or is about to. They are free while outputs come home
+ */
+gboolean
+inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host)
+{
+  InfLeaseClient *client = inf_job_runner_get_client (runner, &host->peer_id);
+
+  return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED
+         && !(client && inf_lease_client_is_stopped (client));
+}
+
+/**
+ * inf_job_runner_follow_plan:
+ * @runner: a runner that wants hosts
+ * @plan: those that it is to ask, or why it has none
+ */
+void
+inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan)
+{
+  gboolean is_queued = inf_job_get_state (runner->job) == INF_JOB_QUEUED;
+
+  if (!inf_plan_is_possible (plan))
     {
-      event.type = INF_JOB_EVENT_PLAN_IMPOSSIBLE;
-      event.code = self->plan->code;
-      event.text = self->plan->reason;
-      event.cause = self->plan->cause;
-      event.flag = TRUE;
+      InfJobEvent event = {
+        .type = is_queued ? INF_JOB_EVENT_HOSTS_MISSING : INF_JOB_EVENT_PLAN_IMPOSSIBLE,
+        .round = inf_job_get_round (runner->job),
+        .code = plan->code,
+        .text = plan->reason,
+        .cause = plan->cause,
+        .flag = TRUE,
+      };
+
+      if (!is_queued || g_strcmp0 (plan->reason, inf_job_get_reason (runner->job)) != 0)
+        inf_job_runner_handle (runner, &event);
+      return;
     }
-  for (guint i = 0; i < self->plan->hosts->len; i++)
+  if (is_queued)
+    inf_job_runner_handle (runner, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
+
+  g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_PLANNED,
+    .round = inf_job_get_round (runner->job),
+    .hosts = hosts,
+    .ucredits = plan->worst_case_ucredits,
+  };
+  for (guint i = 0; i < plan->hosts->len; i++)
     {
-      const InfPlanHost *host = self->plan->hosts->pdata[i];
+      const InfPlanHost *host = plan->hosts->pdata[i];
       g_ptr_array_add (hosts,
                        inf_job_host_new (&host->id, host->name, host->slots, host->price_ucredits));
     }
-  event.ucredits = self->plan->worst_case_ucredits;
-  inf_job_runner_handle (self, &event);
-  return G_SOURCE_REMOVE;
-}
-
-void
-inf_job_runner_plan (InfJobRunner *runner, guint round)
-{
-  g_idle_add_full (G_PRIORITY_DEFAULT, tell_plan, inf_job_answer_new (runner, round, NULL),
-                   (GDestroyNotify)inf_job_answer_free);
+  inf_plan_unref (runner->plan);
+  runner->plan = inf_plan_ref (plan);
+  inf_job_runner_handle (runner, &event);
 }
 
 static void
@@ -377,6 +416,25 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
                              inf_job_answer_new (runner, action->round, NULL));
 }
 
+/* A host that can't reach another names it by its short id. Returns: whether that is so */
+static gboolean
+tell_hosts_apart (InfJobAnswer *answer, const GError *error)
+{
+  GPtrArray *hosts = inf_job_get_hosts (answer->runner->job);
+
+  for (guint i = 0; inf_error_is_unreachable (error) && i < hosts->len; i++)
+    {
+      const InfJobHost *other = hosts->pdata[i];
+      g_autofree char *id = inf_peer_id_to_short (&other->peer_id);
+
+      if (inf_peer_id_equal (&other->peer_id, &answer->host) || !strstr (error->message, id))
+        continue;
+      g_signal_emit_by_name (answer->runner, "hosts-apart", &answer->host, &other->peer_id);
+      return TRUE;
+    }
+  return FALSE;
+}
+
 static void
 on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -386,7 +444,18 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_lease_client_check_finish (INF_LEASE_CLIENT (source), result, &error))
     inf_job_runner_answer (answer, INF_JOB_EVENT_CHECKED, NULL);
   else
-    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECK_FAILED, error);
+    {
+      InfJobEvent event = {
+        .type = INF_JOB_EVENT_CHECK_FAILED,
+        .round = answer->round,
+        .host = &answer->host,
+        .code = inf_job_runner_error_code (error),
+        .text = error->message,
+        .flag = tell_hosts_apart (answer, error),
+      };
+
+      inf_job_runner_handle (answer->runner, &event);
+    }
   inf_job_answer_free (answer);
 }
 

@@ -94,7 +94,6 @@ void inf_job_runner_forget_hashing (InfJobRunner *runner);
 void inf_job_runner_tell_moved (InfJobRunner *runner);
 
 /* inf-job-runner-hosts.c: what is done with each host until the program has ended */
-void inf_job_runner_plan (InfJobRunner *runner, guint round);
 void inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_check (InfJobRunner *runner, const InfJobAction *action);

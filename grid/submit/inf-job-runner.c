@@ -38,7 +38,6 @@ begin_round (InfJobRunner *self)
   self->cancellable = g_cancellable_new ();
   inf_job_runner_forget_hashing (self);
   g_hash_table_remove_all (self->clients);
-  g_clear_pointer (&self->plan, inf_plan_free);
   g_clear_pointer (&self->staged, inf_staged_files_free);
   g_clear_pointer (&self->participants, g_ptr_array_unref);
   self->is_stopping = self->program_is_running = FALSE;
@@ -58,6 +57,7 @@ inf_job_runner_finalize (GObject *object)
   g_free (self->said[0]);
   g_free (self->said[1]);
   begin_round (self);
+  g_clear_pointer (&self->plan, inf_plan_unref);
   g_ptr_array_unref (self->waiting_actions);
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->clients, g_hash_table_unref);
@@ -79,6 +79,9 @@ inf_job_runner_class_init (InfJobRunnerClass *klass)
       = g_signal_new ("changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_LOG_GREW]
       = g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("slots-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("hosts-apart", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
+                G_TYPE_POINTER, G_TYPE_POINTER);
   signals[SIGNAL_FINISHED]
       = g_signal_new ("finished", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
@@ -209,7 +212,7 @@ take_action (InfJobRunner *self, const InfJobAction *action)
     {
     case INF_JOB_ACTION_PLAN:
       begin_round (self);
-      inf_job_runner_plan (self, action->round);
+      g_signal_emit_by_name (self, "slots-changed");
       break;
     case INF_JOB_ACTION_LEASE:
       inf_job_runner_lease (self, action);
@@ -350,7 +353,7 @@ is_worth_storing (InfJobEventType type)
 {
   return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_MOVED
          && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
-         && type != INF_JOB_EVENT_HOSTS_CHANGED;
+         && type != INF_JOB_EVENT_HOSTS_MISSING;
 }
 
 static void
@@ -414,12 +417,17 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
 
   if (runner->is_at_rest)
     return;
+  InfJobState before = inf_job_get_state (runner->job);
   g_autoptr (GPtrArray) actions
       = inf_job_handle (runner->job, g_get_monotonic_time (), g_get_real_time (), event);
   g_ptr_array_extend_and_steal (runner->waiting_actions, g_steal_pointer (&actions));
   arm_timer (runner);
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     flush (runner);
+  InfJobState after = inf_job_get_state (runner->job);
+  if (after != before
+      && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
+    g_signal_emit_by_name (runner, "slots-changed");
   inf_job_runner_tell (runner, INF_JOB_NEWS_CHANGED);
 }
 
@@ -508,7 +516,7 @@ are_hosts_known (InfJobRunner *self)
 
   if (hosts->len == 0 && !spec->wait_for_hosts)
     {
-      g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec, self->job);
+      g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec);
       return inf_plan_is_possible (plan);
     }
   for (guint i = 0; i < hosts->len; i++)
@@ -610,16 +618,8 @@ inf_job_runner_rest (InfJobRunner *runner)
 void
 inf_job_runner_hosts_changed (InfJobRunner *runner)
 {
-  InfJobEvent event = { .type = INF_JOB_EVENT_HOSTS_CHANGED };
-
-  if (runner->restart_timer > 0)
-    {
-      if (are_hosts_known (runner))
-        begin (runner, INF_JOB_EVENT_RESTARTED);
-      return;
-    }
-  if (inf_job_get_state (runner->job) == INF_JOB_QUEUED)
-    inf_job_runner_handle (runner, &event);
+  if (runner->restart_timer > 0 && are_hosts_known (runner))
+    begin (runner, INF_JOB_EVENT_RESTARTED);
 }
 
 /**

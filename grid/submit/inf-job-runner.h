@@ -4,6 +4,7 @@
 #include "grid/job/inf-job.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/inf-job-stdin.h"
+#include "grid/submit/inf-plan.h"
 
 #include <glib-object.h>
 
@@ -41,6 +42,8 @@ typedef struct
  * Signals:
  * `changed`: anything of the job but its log; ten times a second at most, but for new states
  * `log-grew`: as often
+ * `slots-changed`: the job wants slots, has got them, or needs them no more
+ * `hosts-apart` (InfPeerId *one, InfPeerId *other): two of its hosts can't reach each other
  * `finished`: the job is in its final state; once
  */
 
@@ -59,6 +62,10 @@ void inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, con
                                      guint64 offset, GAsyncReadyCallback callback,
                                      gpointer user_data);
 GBytes *inf_job_runner_read_file_finish (GAsyncResult *result, GError **error);
+
+gboolean inf_job_runner_wants_hosts (InfJobRunner *runner);
+gboolean inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host);
+void inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan);
 
 void inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type);
 void inf_job_runner_cancel (InfJobRunner *runner, const char *reason);

@@ -22,6 +22,7 @@ struct _InfLeaseClient
   GBytes *statement;    /* the host's signed list of outputs, once it was asked for */
   InfLeaseMoved moved;  /* how far files are on their way to the host, or back */
   guint look_timer;     /* above 0 while the host works at an answer that takes long */
+  gboolean is_stopped;  /* the host has confirmed that nothing runs any more */
   gboolean is_looking;  /* it is being asked how far it is */
   gboolean is_restored; /* from an earlier run of this node, which signed at most: */
   guint64 signed_ucredits;

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #define ASK_TIMEOUT_MS 10000
+/* longer than a host tries to reach another, so that it can say which */
+#define CHECK_TIMEOUT_MS 25000
 /* longer than any program is waited for */
 #define TERMINATE_TIMEOUT_MS 60000
 #define STOP_TIMEOUT_MS 9000 /* the job core waits for 10 s */
@@ -324,7 +326,7 @@ inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
   g_autoptr (GBytes) bytes
       = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_CHECK);
 
-  inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, ASK_TIMEOUT_MS, cancellable,
+  inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, CHECK_TIMEOUT_MS, cancellable,
                         on_answered, g_task_new (client, cancellable, callback, user_data));
 }
 
@@ -410,6 +412,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!reply)
     return;
   gboolean decoded = inf_lease_stopped_decode (&stopped, reply, &error);
+  self->is_stopped = TRUE;
   if (decoded && g_bytes_get_size (stopped.bill) > 0)
     {
       g_clear_pointer (&self->bill, g_bytes_unref);
@@ -448,6 +451,12 @@ gboolean
 inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+gboolean
+inf_lease_client_is_stopped (InfLeaseClient *client)
+{
+  return client->is_stopped;
 }
 
 /**

@@ -137,6 +137,10 @@ find_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
     return obstacle_of (g_strdup ("excluded"), cause_of ("excluded"));
   if (candidate->exclusion)
     return obstacle_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
+  if (candidate->unreachable)
+    return obstacle_of (g_strdup_printf ("can't reach %s", candidate->unreachable),
+                        g_variant_new_parsed ("{'code': <'can-not-reach'>, 'other': <%s>}",
+                                              candidate->unreachable));
   if (!candidate->is_alive)
     return obstacle_of (g_strdup ("not alive"), cause_of ("not-alive"));
   if (!candidate->is_hosting)
@@ -579,7 +583,7 @@ fund (InfPlan *plan, const InfPlanRequest *request)
 InfPlan *
 inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
 {
-  InfPlan *plan = g_new0 (InfPlan, 1);
+  InfPlan *plan = g_rc_box_new0 (InfPlan);
 
   plan->hosts = g_ptr_array_new_with_free_func (host_free);
   plan->rejections = g_ptr_array_new_with_free_func (rejection_free);
@@ -607,20 +611,95 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
   return plan;
 }
 
-void
-inf_plan_free (InfPlan *plan)
+/**
+ * inf_plan_new_impossible:
+ * @cause: a code of docs/causes.md
+ * @reason: the same for people
+ *
+ * Returns: (transfer full): a plan without hosts, for a reason that lies with none of them
+ */
+InfPlan *
+inf_plan_new_impossible (const char *cause, const char *reason)
 {
-  if (!plan)
-    return;
+  InfPlan *plan = g_rc_box_new0 (InfPlan);
+
+  plan->hosts = g_ptr_array_new ();
+  plan->rejections = g_ptr_array_new ();
+  plan->code = INF_ERROR_NO_HOSTS;
+  plan->reason = g_strdup (reason);
+  plan->cause = g_variant_ref_sink (cause_of (cause));
+  return plan;
+}
+
+InfPlan *
+inf_plan_ref (InfPlan *plan)
+{
+  return g_rc_box_acquire (plan);
+}
+
+static void
+plan_clear (gpointer data)
+{
+  InfPlan *plan = data;
+
   g_ptr_array_unref (plan->hosts);
   g_ptr_array_unref (plan->rejections);
   g_free (plan->reason);
   g_clear_pointer (&plan->cause, g_variant_unref);
-  g_free (plan);
+}
+
+void
+inf_plan_unref (InfPlan *plan)
+{
+  if (plan)
+    g_rc_box_release_full (plan, plan_clear);
 }
 
 gboolean
 inf_plan_is_possible (const InfPlan *plan)
 {
   return plan->reason == NULL;
+}
+
+/**
+ * inf_plan_can_use:
+ * @request: what a job needs
+ * @candidate: a peer
+ *
+ * Returns: whether @candidate could be one of the job's hosts
+ */
+gboolean
+inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  g_auto (Obstacle) obstacle = find_obstacle (request, candidate);
+
+  return !obstacle.reason
+         && (!request->hosts || !request->hosts[0]
+             || g_strv_contains (request->hosts, candidate->name));
+}
+
+static gboolean
+are_same_names (const char *const *one, const char *const *other)
+{
+  return one && other ? g_strv_equal (one, other) : one == other;
+}
+
+/**
+ * inf_plan_request_equal:
+ * @one: a request
+ * @other: another of the same submitter at the same time
+ *
+ * Returns: whether they get the same plan in any grid
+ */
+gboolean
+inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
+{
+  return one->nodes == other->nodes && one->slots_per_node == other->slots_per_node
+         && one->ranks == other->ranks && one->memory_bytes == other->memory_bytes
+         && one->time_limit_us == other->time_limit_us
+         && one->max_price_ucredits == other->max_price_ucredits
+         && are_same_names (one->hosts, other->hosts)
+         && are_same_names (one->excluded, other->excluded)
+         && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
+         && g_strcmp0 (one->internet, other->internet) == 0;
 }

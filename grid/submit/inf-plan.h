@@ -22,6 +22,7 @@ G_BEGIN_DECLS
  * @release_order: whether it can take leases of this node's release (inf_protocols_compare()): 0:
  *   yes; below 0: its own is too old for that; above 0: this node's is
  * @exclusion: (nullable): why this job must not go there (it failed there before, for example)
+ * @unreachable: (nullable): the name of another host of this job that it can't reach
  * @slots_total: ranks it takes at most
  * @slots_free: ranks it can take now
  * @memory_bytes: memory for jobs; 0: not known, so not checked
@@ -44,6 +45,7 @@ typedef struct
   gboolean is_hosting;
   int release_order;
   const char *exclusion;
+  const char *unreachable;
   guint slots_total;
   guint slots_free;
   guint64 memory_bytes;
@@ -151,9 +153,14 @@ typedef struct
 
 InfPlan *inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                        guint n_candidates);
-void inf_plan_free (InfPlan *plan);
+InfPlan *inf_plan_new_impossible (const char *cause, const char *reason);
+InfPlan *inf_plan_ref (InfPlan *plan);
+void inf_plan_unref (InfPlan *plan);
 gboolean inf_plan_is_possible (const InfPlan *plan);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlan, inf_plan_free)
+gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate);
+gboolean inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlan, inf_plan_unref)
 
 G_END_DECLS

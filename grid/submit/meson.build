@@ -1,4 +1,6 @@
 grid_submit_lib = static_library('inf-grid-submit',
+  'inf-dispatcher.c',
+  'inf-host-offers.c',
   'inf-job-launcher.c',
   'inf-job-log.c',
   'inf-job-needs.c',
@@ -19,6 +21,7 @@ grid_submit_lib = static_library('inf-grid-submit',
   'inf-lease-payer.c',
   'inf-meter-client.c',
   'inf-plan.c',
+  'inf-schedule.c',
   dependencies: [job_context_dep, grid_mpi_dep])
 
 grid_submit_dep = declare_dependency(

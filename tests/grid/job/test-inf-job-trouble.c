@@ -35,11 +35,8 @@ test_waits_for_hosts_when_asked_to (void)
   assert_actions (impossible (&f, TRUE), "");
   assert_state (&f, "queued");
   assert_reason (&f, "2 hosts wanted, 1 matches");
-  assert_actions (job_fixture_tell (&f, INF_JOB_EVENT_HOSTS_CHANGED, NULL), "");
-  assert_actions (job_fixture_expire (&f), "plan");
-  impossible (&f, TRUE);
-  f.now_us += 5 * G_USEC_PER_SEC;
-  assert_actions (job_fixture_tell (&f, INF_JOB_EVENT_HOSTS_CHANGED, NULL), "plan");
+  g_assert_cmpint (inf_job_get_deadline_us (f.job), >, f.now_us + 6 * G_TIME_SPAN_DAY);
+  assert_actions (job_fixture_tell (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
   assert_actions (impossible (&f, FALSE), "finished");
 }
 

@@ -1,4 +1,4 @@
-foreach name : ['inf-job-log', 'inf-job-stager', 'inf-job-stdin', 'inf-plan']
+foreach name : ['inf-job-log', 'inf-job-stager', 'inf-job-stdin', 'inf-plan', 'inf-schedule']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_submit_dep),
     suite: 'unit', protocol: 'tap', env: test_env)

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "discovery/identity/inf-peer-id.h"
+
+G_BEGIN_DECLS
+
+/* How long free slots are kept for a client, and how long a wish lasts that is not repeated. */
+#define INF_WAITLIST_KEEP_US ((gint64)60 * G_USEC_PER_SEC)
+
+typedef struct _InfWaitlist InfWaitlist;
+
+InfWaitlist *inf_waitlist_new (void);
+void inf_waitlist_free (InfWaitlist *list);
+
+gboolean inf_waitlist_is_empty (const InfWaitlist *list);
+guint64 inf_waitlist_get_last_ticket (const InfWaitlist *list);
+guint inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *client);
+
+void inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticket, guint slots,
+                       gint64 now_us);
+void inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWaitlist, inf_waitlist_free)
+
+G_END_DECLS

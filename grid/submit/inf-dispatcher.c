@@ -1,0 +1,333 @@
+#include "grid/submit/inf-dispatcher.h"
+
+#include "grid/submit/inf-host-offers.h"
+#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/inf-schedule.h"
+
+/* The driver of the schedule: gives all jobs of this node their hosts. A pass follows at once when
+ * a job comes or slots are freed, and at most once a second for what gossip says. It writes nothing
+ * for a job that waits on. */
+
+#define GOSSIP_PAUSE_US G_TIME_SPAN_SECOND
+/* Nobody tells of credits that come in. */
+#define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
+/* Passes over a long queue take at most this part of the main loop's time. */
+#define PAUSE_FACTOR 4
+#define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
+#define N_RECALLED_JOBS 50
+#define APART_US G_TIME_SPAN_HOUR
+/* A host that has refused a job is asked again after this, doubled each time. The first few times
+ * it has most likely given the slots to somebody else just before. */
+#define FIRST_REFUSAL_PAUSE_US (250 * G_TIME_SPAN_MILLISECOND)
+#define MAX_RACE_PAUSE_US G_TIME_SPAN_SECOND
+
+typedef struct
+{
+  InfDispatcher *dispatcher;
+  InfJobRunner *runner;
+  InfJob *job;
+  InfScheduleJob scheduled;
+  guint64 ticket; /* 0 until it is the first to wait for some host */
+  gint64 refusal_pause_us;
+  gint64 refused_until_us;
+} Entry;
+
+typedef struct
+{
+  InfPeerId one, other;
+  gint64 until_us;
+} Pair;
+
+struct _InfDispatcher
+{
+  InfJobContext *context;
+  InfHostOffers *offers;
+  GPtrArray *entries;    /* of Entry, the oldest first */
+  GHashTable *durations; /* program → gint64: microseconds that it ran the last time */
+  GArray *apart;         /* of Pair: hosts that could not reach each other */
+  guint timer;
+  gint64 due_us;
+  gint64 last_pass_us;
+  gint64 rested_us;
+};
+
+static gboolean on_pass_due (gpointer user_data);
+
+static void
+pass_by (InfDispatcher *self, gint64 due_us)
+{
+  due_us = MAX (due_us, self->rested_us);
+  if (self->timer > 0 && self->due_us <= due_us)
+    return;
+  gint64 wait_us = MAX (due_us - g_get_monotonic_time (), 0);
+  g_clear_handle_id (&self->timer, g_source_remove);
+  self->due_us = due_us;
+  self->timer = g_timeout_add ((guint)((wait_us + 999) / 1000), on_pass_due, self);
+}
+
+static void
+pass_soon (gpointer dispatcher)
+{
+  pass_by (dispatcher, 0);
+}
+
+static void
+entry_free (gpointer data)
+{
+  g_autofree Entry *entry = data;
+
+  g_signal_handlers_disconnect_by_data (entry->runner, entry->dispatcher);
+  g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
+  g_object_unref (entry->runner);
+}
+
+static void
+note_duration (InfDispatcher *self, InfJob *job)
+{
+  const InfJobStep *step = inf_job_get_step (job, INF_JOB_RUNNING);
+  gint64 ran_us = step->ended_unix_us - step->began_unix_us;
+
+  if (inf_job_get_state (job) == INF_JOB_DONE && ran_us > 0)
+    g_hash_table_replace (self->durations, g_strdup (inf_job_get_spec (job)->program),
+                          g_memdup2 (&ran_us, sizeof ran_us));
+}
+
+static gint64
+expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
+{
+  if (spec->time_limit_us != INF_JOB_SPEC_DEFAULT_TIME_US)
+    return (gint64)spec->time_limit_us;
+  const gint64 *before_us = g_hash_table_lookup (self->durations, spec->program);
+  return before_us ? MIN (*before_us, (gint64)spec->time_limit_us) : DEFAULT_DURATION_US;
+}
+
+/**
+ * inf_dispatcher_new:
+ * @context: what it works with
+ *
+ * Returns: (transfer full): a dispatcher without jobs, which knows how long the latest ones took
+ */
+InfDispatcher *
+inf_dispatcher_new (InfJobContext *context)
+{
+  InfDispatcher *self = g_new0 (InfDispatcher, 1);
+  g_autoptr (InfJobRows) done
+      = inf_job_store_select (context->job_store, "done", 0, N_RECALLED_JOBS, NULL, NULL);
+
+  self->context = inf_job_context_ref (context);
+  self->offers = inf_host_offers_new (context, pass_soon, self);
+  self->entries = g_ptr_array_new_with_free_func (entry_free);
+  self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->apart = g_array_new (FALSE, FALSE, sizeof (Pair));
+  for (guint i = done ? inf_job_rows_get_n (done) : 0; i-- > 0;)
+    {
+      g_autoptr (InfJob) job = inf_job_rows_read (done, i);
+
+      if (job)
+        note_duration (self, job);
+    }
+  return self;
+}
+
+void
+inf_dispatcher_free (InfDispatcher *dispatcher)
+{
+  if (!dispatcher)
+    return;
+  g_clear_handle_id (&dispatcher->timer, g_source_remove);
+  g_ptr_array_unref (dispatcher->entries);
+  g_hash_table_unref (dispatcher->durations);
+  g_array_unref (dispatcher->apart);
+  inf_host_offers_free (dispatcher->offers);
+  inf_job_context_unref (dispatcher->context);
+  g_free (dispatcher);
+}
+
+static InfSchedule *
+begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
+{
+  InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
+  guint share;
+
+  for (guint i = 0; i < planner->n_candidates; i++)
+    if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
+      inf_schedule_set_share (schedule, &planner->candidates[i].id, share);
+
+  for (guint i = self->apart->len; i-- > 0;)
+    {
+      const Pair *pair = &g_array_index (self->apart, Pair, i);
+
+      if (self->last_pass_us < pair->until_us)
+        inf_schedule_keep_apart (schedule, &pair->one, &pair->other);
+      else
+        g_array_remove_index (self->apart, i);
+    }
+
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      InfJobSpec *spec = inf_job_get_spec (entry->job);
+      InfJobState state = inf_job_get_state (entry->job);
+      GPtrArray *hosts = inf_job_get_hosts (entry->job);
+      gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
+
+      if (state == INF_JOB_RUNNING)
+        left_us -= g_get_real_time () - inf_job_get_step (entry->job, state)->began_unix_us;
+      for (guint k = 0; k < hosts->len; k++)
+        {
+          const InfJobHost *host = hosts->pdata[k];
+
+          if (inf_job_runner_holds_slots (entry->runner, host))
+            inf_schedule_add_lease (schedule, &host->peer_id, host->slots, spec->memory_bytes,
+                                    left_us);
+        }
+    }
+  return schedule;
+}
+
+/* A job forgets who refused it when it is queued. It must not ask them again at once. */
+static void
+track_refusers (InfDispatcher *self, Entry *entry)
+{
+  GPtrArray *excluded = inf_job_get_excluded (entry->job);
+  GHashTable **refusers = &entry->scheduled.refusers;
+
+  if (self->last_pass_us >= entry->refused_until_us)
+    g_clear_pointer (refusers, g_hash_table_unref);
+  if (excluded->len > 0 && !*refusers)
+    {
+      *refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+      entry->refusal_pause_us
+          = CLAMP (2 * entry->refusal_pause_us, FIRST_REFUSAL_PAUSE_US, MAX_PAUSE_US);
+      entry->refused_until_us = self->last_pass_us + entry->refusal_pause_us;
+    }
+  for (guint i = 0; i < excluded->len; i++)
+    g_hash_table_add (*refusers, inf_peer_id_copy (excluded->pdata[i]));
+  entry->scheduled.waits_for_refusers
+      = entry->scheduled.can_wait && entry->refusal_pause_us <= MAX_RACE_PAUSE_US;
+  if (*refusers)
+    pass_by (self, entry->refused_until_us);
+}
+
+static void
+tell_wishes (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
+{
+  g_autoptr (GHashTable) asked = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      InfJob *job = ((Entry *)self->entries->pdata[i])->job;
+      GPtrArray *hosts = inf_job_get_hosts (job);
+
+      for (guint k = 0; inf_job_get_state (job) == INF_JOB_LEASING && k < hosts->len; k++)
+        g_hash_table_add (asked, &((InfJobHost *)hosts->pdata[k])->peer_id);
+    }
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      const InfPeerId *host = &planner->candidates[i].id;
+      guint slots;
+      const InfScheduleJob *waiter = inf_schedule_get_waiter (schedule, host, &slots);
+      Entry *entry = waiter ? waiter->user_data : NULL;
+
+      /* The job that asks there needs this node's place in line until it has its lease. */
+      if (g_hash_table_contains (asked, host))
+        continue;
+      if (entry && entry->ticket == 0)
+        entry->ticket = inf_host_offers_draw_ticket (self->offers);
+      inf_host_offers_wish (self->offers, host, entry ? entry->ticket : 0, slots);
+    }
+}
+
+static void
+place_jobs (InfDispatcher *self)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, self->context);
+  g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      InfJobSpec *spec = inf_job_get_spec (entry->job);
+
+      if (!inf_job_runner_wants_hosts (entry->runner))
+        continue;
+      entry->scheduled.request = inf_job_planner_make_request (&planner, spec);
+      entry->scheduled.expected_us = expect_duration_us (self, spec);
+      track_refusers (self, entry);
+      g_autoptr (InfPlan) plan = inf_schedule_place (schedule, &entry->scheduled);
+      inf_job_runner_follow_plan (entry->runner, plan);
+    }
+  tell_wishes (self, &planner, schedule);
+}
+
+static gboolean
+on_pass_due (gpointer user_data)
+{
+  InfDispatcher *self = user_data;
+  gboolean is_needed = !inf_host_offers_is_empty (self->offers);
+
+  self->timer = 0;
+  self->last_pass_us = g_get_monotonic_time ();
+  for (guint i = self->entries->len; i-- > 0;)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      is_needed = is_needed || inf_job_runner_wants_hosts (entry->runner);
+      if (!inf_job_is_finished (entry->job))
+        continue;
+      note_duration (self, entry->job);
+      g_ptr_array_remove_index (self->entries, i);
+    }
+  /* Gossip knows nobody once the session is over, which the queue may outlast. */
+  g_autoptr (InfPeerInfo) own
+      = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
+  if (!is_needed || !own)
+    return G_SOURCE_REMOVE;
+  place_jobs (self);
+  gint64 took_us = g_get_monotonic_time () - self->last_pass_us;
+  self->rested_us = self->last_pass_us + MIN (PAUSE_FACTOR * took_us, GOSSIP_PAUSE_US);
+  pass_by (self, self->last_pass_us + MAX_PAUSE_US);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+on_hosts_apart (InfJobRunner *runner, const InfPeerId *one, const InfPeerId *other,
+                gpointer user_data)
+{
+  InfDispatcher *self = user_data;
+  Pair pair = { *one, *other, g_get_monotonic_time () + APART_US };
+
+  g_array_append_val (self->apart, pair);
+}
+
+/**
+ * inf_dispatcher_add:
+ * @dispatcher: a dispatcher
+ * @runner: one that has not begun; it comes last, and is kept until its job is over
+ */
+void
+inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
+{
+  Entry *entry = g_new0 (Entry, 1);
+
+  entry->dispatcher = dispatcher;
+  entry->runner = g_object_ref (runner);
+  entry->job = inf_job_runner_get_job (runner);
+  entry->scheduled.can_wait = inf_job_get_spec (entry->job)->wait_for_hosts;
+  entry->scheduled.user_data = entry;
+  g_ptr_array_add (dispatcher->entries, entry);
+  g_signal_connect_swapped (runner, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
+  g_signal_connect (runner, "hosts-apart", G_CALLBACK (on_hosts_apart), dispatcher);
+}
+
+/**
+ * inf_dispatcher_peers_changed:
+ * @dispatcher: one that is to look at what gossip says, within a second
+ */
+void
+inf_dispatcher_peers_changed (InfDispatcher *dispatcher)
+{
+  if (dispatcher->entries->len > 0)
+    pass_by (dispatcher, dispatcher->last_pass_us + GOSSIP_PAUSE_US);
+}

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "grid/submit/inf-job-runner.h"
+
+G_BEGIN_DECLS
+
+typedef struct _InfDispatcher InfDispatcher;
+
+InfDispatcher *inf_dispatcher_new (InfJobContext *context);
+void inf_dispatcher_free (InfDispatcher *dispatcher);
+
+void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner);
+void inf_dispatcher_peers_changed (InfDispatcher *dispatcher);
+
+G_END_DECLS

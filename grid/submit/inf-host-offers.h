@@ -1,0 +1,20 @@
+#pragma once
+
+#include "grid/inf-job-context.h"
+
+G_BEGIN_DECLS
+
+typedef struct _InfHostOffers InfHostOffers;
+
+InfHostOffers *inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data),
+                                    gpointer user_data);
+void inf_host_offers_free (InfHostOffers *offers);
+
+gboolean inf_host_offers_get_share (InfHostOffers *offers, const InfPeerId *host, guint *ret_share);
+gboolean inf_host_offers_is_empty (InfHostOffers *offers);
+
+guint64 inf_host_offers_draw_ticket (InfHostOffers *offers);
+void inf_host_offers_wish (InfHostOffers *offers, const InfPeerId *host, guint64 ticket,
+                           guint slots);
+
+G_END_DECLS

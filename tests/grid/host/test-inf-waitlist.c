@@ -1,0 +1,66 @@
+#include "grid/host/inf-waitlist.h"
+
+#define MINUTE G_TIME_SPAN_MINUTE
+
+static const InfPeerId oak = { { 1 } }, elm = { { 2 } }, ash = { { 3 } };
+
+static void
+test_tickets_count_and_not_arrival (void)
+{
+  g_autoptr (InfWaitlist) list = inf_waitlist_new ();
+
+  inf_waitlist_put (list, &oak, 8, 1, 0);
+  inf_waitlist_put (list, &elm, 7, 2, 1);
+  g_assert_cmpuint (inf_waitlist_count_ahead (list, &elm), ==, 0);
+  g_assert_cmpuint (inf_waitlist_count_ahead (list, &oak), ==, 2);
+  g_assert_cmpuint (inf_waitlist_count_ahead (list, &ash), ==, 3);
+  inf_waitlist_put (list, &elm, 9, 2, 2);
+  g_assert_cmpuint (inf_waitlist_count_ahead (list, &oak), ==, 0);
+  g_assert_cmpuint (inf_waitlist_get_last_ticket (list), ==, 9);
+}
+
+static void
+test_free_slots_are_kept_for_a_minute (void)
+{
+  static const struct
+  {
+    gint64 now_us;
+    guint free, kept;
+  } steps[] = { { 0, 0, 2 },
+                { 5 * MINUTE, 1, 2 },
+                { 6 * MINUTE - 1, 1, 2 },
+                { 6 * MINUTE, 1, 0 },
+                { 7 * MINUTE, 0, 2 } };
+  g_autoptr (InfWaitlist) list = inf_waitlist_new ();
+
+  for (guint i = 0; i < G_N_ELEMENTS (steps); i++)
+    {
+      inf_waitlist_put (list, &oak, 1, 2, steps[i].now_us);
+      inf_waitlist_advance (list, steps[i].free, steps[i].now_us);
+      g_assert_cmpuint (inf_waitlist_count_ahead (list, &elm), ==, steps[i].kept);
+    }
+}
+
+static void
+test_a_silent_client_loses_its_place (void)
+{
+  g_autoptr (InfWaitlist) list = inf_waitlist_new ();
+
+  inf_waitlist_put (list, &oak, 1, 2, 0);
+  inf_waitlist_advance (list, 0, MINUTE - 1);
+  g_assert_false (inf_waitlist_is_empty (list));
+  inf_waitlist_advance (list, 0, MINUTE);
+  g_assert_true (inf_waitlist_is_empty (list));
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/waitlist/tickets-count-and-not-arrival", test_tickets_count_and_not_arrival);
+  g_test_add_func ("/waitlist/free-slots-are-kept-for-a-minute",
+                   test_free_slots_are_kept_for_a_minute);
+  g_test_add_func ("/waitlist/a-silent-client-loses-its-place",
+                   test_a_silent_client_loses_its_place);
+  return g_test_run ();
+}
