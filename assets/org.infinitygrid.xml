@@ -229,6 +229,7 @@
       price t            micro-credits per node and second
       max-seconds u      longest lease; 0: no limit
       grace-seconds u    from SIGTERM to the end of a program when the owner takes the machine back; 5 to 90
+      patience-seconds u how long a job runs on while its client is silent, 600 at most; 0: a minute
       offers s           installed programs that jobs may run by name, separated by commas
       hours a(uuu)       when: weekday (1 Monday … 7 Sunday), from and to in minutes of that day (0 to 1440, local time); several
                          may be of one day; none: always

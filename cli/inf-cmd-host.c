@@ -14,6 +14,7 @@ static char *opt_memory;
 static char *opt_price;
 static char *opt_max_time;
 static char *opt_grace;
+static char *opt_patience;
 static char *opt_offers;
 static char *opt_disk;
 static char *opt_upload;
@@ -191,6 +192,12 @@ read_policy (GVariantDict *policy, GError **error)
         return FALSE;
       g_variant_dict_insert (policy, "grace-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
     }
+  if (opt_patience)
+    {
+      if (!inf_quantity_parse_duration (opt_patience, &number, error))
+        return FALSE;
+      g_variant_dict_insert (policy, "patience-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
+    }
   const char *const sizes[][2] = { { "disk-bytes", opt_disk },
                                    { "upload-rate", opt_upload },
                                    { "download-rate", opt_download },
@@ -265,6 +272,15 @@ format_max_time (GVariant *row)
   g_variant_lookup (row, "max-seconds", "u", &seconds);
   return seconds ? inf_quantity_format_duration (seconds * (gint64)G_USEC_PER_SEC)
                  : g_strdup ("no limit");
+}
+
+static char *
+format_patience (GVariant *row)
+{
+  guint32 seconds = 0;
+
+  g_variant_lookup (row, "patience-seconds", "u", &seconds);
+  return inf_quantity_format_duration (seconds ? seconds * G_TIME_SPAN_SECOND : G_TIME_SPAN_MINUTE);
 }
 
 static char *
@@ -404,6 +420,7 @@ static const InfColumn policy_columns[] = {
   { "price", "Credits per second", INF_CELL_CREDITS },
   { "max-seconds", "Longest lease", INF_CELL_TEXT, .format = format_max_time },
   { "grace-seconds", "Seconds of grace", INF_CELL_NUMBER },
+  { "patience-seconds", "Patience", INF_CELL_TEXT, .format = format_patience },
   { "offers", "Installed programs", INF_CELL_TEXT, .format = format_offers },
   { "disk-bytes", "Disk", INF_CELL_SIZE, .format = format_disk },
   { "upload-rate", "Upload a second", INF_CELL_SIZE, .format = format_upload },
@@ -551,6 +568,8 @@ static const GOptionEntry set_options[] = {
     "CREDITS" },
   { "grace", 0, 0, G_OPTION_ARG_STRING, &opt_grace,
     "How long a program that is stopped has to save its work, 5s to 90s", "DURATION" },
+  { "patience", 0, 0, G_OPTION_ARG_STRING, &opt_patience,
+    "How long a job runs on, unpaid, while the network is away; 0: a minute", "DURATION" },
   { "max-time", 0, 0, G_OPTION_ARG_STRING, &opt_max_time, "Longest lease; 0: no limit",
     "DURATION" },
   { "offers", 0, 0, G_OPTION_ARG_STRING, &opt_offers,

@@ -12,6 +12,8 @@
 #define DEFAULT_PRICE_UCREDITS 1000
 #define MIN_RATE_BYTES_S 1024
 #define MAX_SLOTS 1024
+/* TCP itself gives up after a quarter of an hour. */
+#define MAX_PATIENCE_S 600
 #define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
 
 static const InfSettings defaults = {
@@ -299,6 +301,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   read.grace_s = (guint)read_number (file, "host", "grace-seconds", read.grace_s,
                                      INF_HOST_POLICY_MAX_NOTICE_S, &local_error);
   read.grace_s = MAX (read.grace_s, INF_HOST_POLICY_MIN_NOTICE_S);
+  read.patience_s
+      = (guint)read_number (file, "host", "patience-seconds", 0, MAX_PATIENCE_S, &local_error);
   read.hosting = read_boolean (file, "host", "hosting", read.hosting, &local_error);
   read.rules.traffic.up_bytes_s
       = read_number (file, "host", "upload-rate", 0, G_MAXINT64, &local_error);
@@ -342,6 +346,9 @@ inf_settings_check (const InfSettings *settings, GError **error)
            || settings->grace_s > INF_HOST_POLICY_MAX_NOTICE_S)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the grace time is %d to %d seconds",
                  INF_HOST_POLICY_MIN_NOTICE_S, INF_HOST_POLICY_MAX_NOTICE_S);
+  else if (settings->patience_s > MAX_PATIENCE_S)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the patience is at most %u s",
+                 MAX_PATIENCE_S);
   else if (settings->price_ucredits > MAX_PRICE_UCREDITS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the price is at most %" G_GUINT64_FORMAT,
                  MAX_PRICE_UCREDITS);
@@ -411,6 +418,7 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
   g_key_file_set_uint64 (file, "host", "price-ucredits", settings->price_ucredits);
   g_key_file_set_uint64 (file, "host", "max-seconds", settings->max_lease_s);
   g_key_file_set_uint64 (file, "host", "grace-seconds", settings->grace_s);
+  g_key_file_set_uint64 (file, "host", "patience-seconds", settings->patience_s);
   g_key_file_set_string (file, "host", "offers", settings->offers);
   g_key_file_set_uint64 (file, "host", "upload-rate", settings->rules.traffic.up_bytes_s);
   g_key_file_set_uint64 (file, "host", "download-rate", settings->rules.traffic.down_bytes_s);

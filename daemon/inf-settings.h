@@ -38,6 +38,7 @@ typedef enum
  * @price_ucredits: asked per node and second
  * @max_lease_s: longest lease in seconds; 0 for no limit
  * @grace_s: from SIGTERM to the end of a program when the owner takes the machine back
+ * @patience_s: how long a job runs on while its client is silent; 0 for a minute
  * @offers: names of installed programs that jobs may run, separated by commas
  * @disk_bytes: what all jobs together may write; 0 for no limit
  * @rules: when the machine is lent
@@ -65,6 +66,7 @@ typedef struct
   guint64 price_ucredits;
   guint max_lease_s;
   guint grace_s;
+  guint patience_s;
   char offers[INF_SETTINGS_MAX_OFFERS_BYTES];
   guint64 disk_bytes;
   InfOwnerRules rules;

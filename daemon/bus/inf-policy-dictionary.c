@@ -27,6 +27,7 @@ static const PlainKey plain_keys[] = {
   { "price", "t", offsetof (InfSettings, price_ucredits) },
   { "max-seconds", "u", offsetof (InfSettings, max_lease_s) },
   { "grace-seconds", "u", offsetof (InfSettings, grace_s) },
+  { "patience-seconds", "u", offsetof (InfSettings, patience_s) },
   { "idle-minutes", "u", offsetof (InfSettings, rules.idle_minutes) },
   { "mains-only", "b", offsetof (InfSettings, rules.mains_only) },
   { "busy-percent", "u", offsetof (InfSettings, rules.busy_percent) },

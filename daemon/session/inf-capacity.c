@@ -173,6 +173,7 @@ apply_policy (InfCapacity *self)
     .price_ucredits = self->settings.price_ucredits,
     .max_duration_us = (gint64)self->settings.max_lease_s * G_USEC_PER_SEC,
     .notice_s = self->settings.grace_s,
+    .grace_us = (gint64)self->settings.patience_s * G_USEC_PER_SEC,
     .allowed_clients = self->settings.clients == INF_CLIENTS_LISTED ? self->allowed : NULL,
     .internet = &self->settings.internet,
   };

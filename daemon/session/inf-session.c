@@ -182,6 +182,16 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   g_signal_emit (self, signals[SIGNAL_PEER_GONE], 0, id);
 }
 
+/* To gossip an outage of seconds is a death. Running jobs wait longer than that. */
+static void
+on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
+{
+  if (inf_links_is_held (get_links (user_data), id))
+    g_signal_emit (user_data, signals[SIGNAL_PEER_GONE], 0, id);
+  else
+    on_peer_gone (gossip, id, user_data);
+}
+
 static void
 on_membership_changed (InfGossip *gossip, gpointer user_data)
 {
@@ -201,7 +211,7 @@ start_gossip (gpointer owner, GError **error)
 
   g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
-  g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
+  g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), self, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (gossip, "membership-changed", G_CALLBACK (on_membership_changed), self,
                            0);

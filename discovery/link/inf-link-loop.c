@@ -333,6 +333,13 @@ check_bounds (InfLinkSession *session)
                                                          "the peer sends and never reads"));
 }
 
+/* From any thread; see inf_links_hold(). */
+void
+inf_link_session_set_patience (InfLinkSession *session, int patience_ms)
+{
+  g_atomic_int_set (&session->patience_ms, patience_ms);
+}
+
 /* The first tick without a word since the last asks for one. */
 static void
 tick (InfLinkSession *session)
@@ -341,10 +348,11 @@ tick (InfLinkSession *session)
 
   while (read (session->tick_fd, &count, sizeof count) < 0 && errno == EINTR)
     ;
-  if (session->n_silent_ticks >= MAX_SILENT_TICKS)
+  if (session->n_silent_ticks >= MAX_SILENT_TICKS
+      && (int)session->n_silent_ticks * TICK_MS >= g_atomic_int_get (&session->patience_ms))
     inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                 "no sign of life for %d s",
-                                                 MAX_SILENT_TICKS * TICK_MS / 1000));
+                                                 "no sign of life for %u s",
+                                                 session->n_silent_ticks * TICK_MS / 1000));
   else if (session->n_silent_ticks > 0)
     inf_link_mux_ping (session->mux);
   session->n_silent_ticks++;

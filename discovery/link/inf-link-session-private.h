@@ -48,6 +48,7 @@ struct _InfLinkSession
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;
+  int patience_ms; /* atomic: silence that is borne, where that is more than usual */
   int wake_fd;
   int guard_fd; /* a second descriptor of the connection, to shut it down from outside */
 

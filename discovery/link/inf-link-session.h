@@ -65,6 +65,7 @@ const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session
 
 void inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr *host);
 void inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes);
+void inf_link_session_set_patience (InfLinkSession *session, int patience_ms);
 void inf_link_session_start (InfLinkSession *session);
 void inf_link_session_close (InfLinkSession *session, const char *reason);
 void inf_link_session_finish (InfLinkSession *session);

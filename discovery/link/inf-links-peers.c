@@ -196,6 +196,7 @@ on_member_up (InfLinks *links, InfLinkSession *session)
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
     inf_link_session_close (peer->sessions->pdata[0], "the peer made too many links");
   g_ptr_array_add (peer->sessions, session);
+  inf_links_apply_holds (links, &peer->id);
   start_waiting (peer, session);
   if (peer->sessions->len == 1)
     emit (links, "link-up", inf_link_session_get_peer_id (session));

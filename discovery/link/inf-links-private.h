@@ -86,6 +86,7 @@ struct _InfLinks
   GHashTable *peers;     /* InfPeerId → InfLinksPeer */
   GPtrArray *sessions;   /* all that have started */
   GHashTable *enrolling; /* InfLinkSession → InfLinksOp, until it is up */
+  GList *holds;          /* of InfLinkHold, not owned */
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
@@ -108,6 +109,9 @@ void inf_links_accept_fd (InfLinks *links, int fd);
 void inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network);
 void inf_links_peers_init (InfLinks *links);
 void inf_links_peers_stop (InfLinks *links);
+
+/* inf-links-hold.c */
+void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 
 /* inf-links-listen.c */
 void inf_links_stop_listening (InfLinks *links);

@@ -84,6 +84,12 @@ void inf_links_set_enrol (InfLinks *links, InfLinksEnrolFunc func, gpointer user
 void inf_links_save_first (InfLinks *links, const char *prefix);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
 
+typedef struct _InfLinkHold InfLinkHold;
+
+InfLinkHold *inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 patience_us);
+void inf_link_hold_release (InfLinkHold *hold);
+gboolean inf_links_is_held (InfLinks *links, const InfPeerId *peer_id);
+
 void inf_links_connect_async (InfLinks *links, InfEndpoint *endpoint, GCancellable *cancellable,
                               GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_links_connect_finish (InfLinks *links, GAsyncResult *result, GError **error);

@@ -494,6 +494,11 @@ inf_host_lease_tell_moved (InfHostLease *lease, InfLinkCall *call)
     .rate = lease->movement.rate,
   };
 
+  /* Before and after this host fetches, the question says that files move elsewhere. */
+  if (lease->state == INF_HOST_LEASE_STAGING)
+    inf_host_lease_note_movement (lease);
+  else
+    inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
   if (lease->copying)
     inf_copy_look (lease->copying, &moved.done_bytes, &moved.size_bytes);
   moved.size_bytes = MAX (moved.size_bytes, moved.done_bytes);

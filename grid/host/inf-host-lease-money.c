@@ -50,6 +50,16 @@ expiry_us (InfHostLease *self)
   return g_get_monotonic_time () + MAX (left_us, 0);
 }
 
+/* Tells the meter when inputs have come closer since the last call. */
+void
+inf_host_lease_note_movement (InfHostLease *lease)
+{
+  if (lease->state == INF_HOST_LEASE_STAGING
+      && (lease->copying || lease->movement.got_bytes != lease->noted_bytes))
+    inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
+  lease->noted_bytes = lease->movement.got_bytes;
+}
+
 static gboolean
 on_timer (gpointer user_data)
 {
@@ -57,6 +67,7 @@ on_timer (gpointer user_data)
   gint64 now_us = g_get_monotonic_time ();
 
   self->timer = 0;
+  inf_host_lease_note_movement (self);
   /* The client has asked for the end, and pays no more; it may take a busy machine seconds. */
   if (self->is_stopping)
     return G_SOURCE_REMOVE;

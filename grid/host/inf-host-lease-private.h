@@ -34,6 +34,7 @@ struct _InfHostLease
   guint n_collecting;      /* threads that hash them now */
   InfMovement movement;    /* of what is being staged; all zero when nothing is */
   InfCopy *copying;        /* how far a thread is with the directory; NULL without, borrowed */
+  guint64 noted_bytes;     /* of the movement, when the meter last heard of it */
   gint64 staging_began_us; /* monotonic */
   gint64 staged_us;        /* how long it took; 0 before, and without */
   InfSandbox *sandbox;
@@ -41,6 +42,7 @@ struct _InfHostLease
   int log_fd;       /* of the FIFO, -1 without */
   guint log_source;
   InfJobSeat *seat;
+  GSList *holds;   /* of InfLinkHold: to the other participants, while the program runs */
   InfProxy *proxy; /* NULL for a job without a way to the internet */
   guint members_timer;
   GPtrArray *channels; /* of InfLinkChannel: of mpiexec's daemons */
@@ -56,6 +58,7 @@ void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format
     G_GNUC_PRINTF (3, 4);
 
 /* inf-host-lease-money.c */
+void inf_host_lease_note_movement (InfHostLease *lease);
 void inf_host_lease_arm_timer (InfHostLease *lease);
 GBytes *inf_host_lease_make_bill (InfHostLease *lease);
 

@@ -200,6 +200,7 @@ inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
       inf_link_call_return_error (call, error);
       return;
     }
+  inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
   Check *check = g_new0 (Check, 1);
   check->lease = g_object_ref (lease);
   check->call = call;
@@ -289,6 +290,22 @@ start_daemon (InfHostLease *self, char **argv, InfLinkIncoming *incoming, GError
   return TRUE;
 }
 
+/* MPI can't do without any of its connections, nor make one anew. */
+static void
+hold_links (InfHostLease *self)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+
+  for (guint i = 0; i < self->prepare.participants->len; i++)
+    {
+      const InfLeaseParticipant *other = self->prepare.participants->pdata[i];
+
+      self->holds
+          = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
+                                                          terms->step_us + terms->grace_us));
+    }
+}
+
 /**
  * inf_host_lease_exec:
  * @lease: a checked lease
@@ -319,6 +336,8 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
       inf_link_incoming_reject (incoming, error);
       return;
     }
+  if (!lease->holds)
+    hold_links (lease);
   inf_meter_host_launched (lease->meter, g_get_monotonic_time ());
   inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
   inf_host_lease_arm_timer (lease);

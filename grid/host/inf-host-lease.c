@@ -33,6 +33,7 @@ inf_host_lease_finalize (GObject *object)
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->seat, inf_job_seat_leave);
+  g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (self);
   g_clear_object (&self->sandbox);
   inf_host_lease_close_log (self);
@@ -243,6 +244,7 @@ void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
   lease->state = state;
+  inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
@@ -306,6 +308,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
   g_cancellable_cancel (lease->cancellable);
   g_clear_pointer (&lease->seat, inf_job_seat_leave);
+  g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (lease);
   /* The client learns from a channel without an exit status that it was this host's doing. */
   for (guint i = 0; reason && i < lease->channels->len; i++)

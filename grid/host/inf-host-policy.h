@@ -7,9 +7,10 @@
 
 G_BEGIN_DECLS
 
-/* How far ahead a client pays, and how long after the paid time a host waits before it stops. */
+/* How far ahead a client pays, and how long after the paid time a host waits before it stops:
+ * twice an outage of 30 s, since TCP can take as long again to notice that it is over. */
 #define INF_HOST_POLICY_STEP_US ((gint64)2 * G_USEC_PER_SEC)
-#define INF_HOST_POLICY_GRACE_US ((gint64)2 * G_USEC_PER_SEC)
+#define INF_HOST_POLICY_GRACE_US ((gint64)60 * G_USEC_PER_SEC)
 /* From SIGTERM to the end of a program, when the owner takes the machine back. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
 #define INF_HOST_POLICY_NOTICE_S 30

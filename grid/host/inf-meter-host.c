@@ -18,7 +18,13 @@
  * The clock starts with the first voucher, wherever that comes, and stops when the program ends or
  * is told to: vouchers that come after that are taken, and change no bill. Time beyond what
  * vouchers cover is never billed: that a job outlives its pay by the grace is the host's exposure.
+ * When a voucher comes after all, the clock goes on from where the last one ended.
  */
+
+/* A client could feign outages. All together they may last so many graces, and such a part of the
+ * time that was paid. */
+#define MAX_GRACES 2
+#define UNPAID_PART 10
 
 struct _InfMeterHost
 {
@@ -29,6 +35,8 @@ struct _InfMeterHost
   gboolean is_clock_stopped;
   gint64 signed_us; /* 0: nobody is waited for */
   gint64 wait_us;
+  gint64 moved_us;
+  gint64 stood_us; /* all outages together */
   gint64 launched_us;
   gint64 start_us;
   gint64 stopped_us;
@@ -111,8 +119,20 @@ inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 
   if (meter->signed_us == 0)
     meter->signed_us = now_us;
+  meter->moved_us = now_us;
   meter->wait_us = MIN (INF_METER_HOST_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC,
                         INF_METER_HOST_LONGEST_WAIT_US);
+}
+
+/**
+ * inf_meter_host_moved:
+ * @meter: a meter
+ * @now_us: monotonic time: the job has come closer to its start
+ */
+void
+inf_meter_host_moved (InfMeterHost *meter, gint64 now_us)
+{
+  meter->moved_us = now_us;
 }
 
 /**
@@ -163,6 +183,13 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
       meter->is_started = TRUE;
       meter->start_us = now_us;
     }
+  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : now_us;
+  gint64 unpaid_us = ran_until_us - meter->start_us - (gint64)meter->covers_ms * 1000;
+  if (unpaid_us > 0 && inf_lease_outlasts_outages (meter->lease))
+    {
+      meter->start_us += unpaid_us;
+      meter->stood_us += unpaid_us;
+    }
   meter->sequence = voucher->sequence;
   meter->covers_ms = voucher->covers_ms;
   return TRUE;
@@ -181,10 +208,17 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
   if (meter->is_finished)
     return G_MAXINT64;
   if (meter->is_started)
-    return meter->start_us + (gint64)meter->covers_ms * 1000 + terms_of (meter)->grace_us;
+    {
+      gint64 paid_us = (gint64)meter->covers_ms * 1000, grace_us = terms_of (meter)->grace_us;
+      gint64 left_us = MAX_GRACES * grace_us + paid_us / UNPAID_PART - meter->stood_us;
+
+      return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
+    }
   if (meter->is_launched)
     return meter->launched_us + INF_METER_HOST_FIRST_PAY_US;
-  return meter->signed_us > 0 ? meter->signed_us + meter->wait_us : G_MAXINT64;
+  if (meter->signed_us == 0)
+    return G_MAXINT64;
+  return MIN (meter->signed_us + meter->wait_us, meter->moved_us + INF_METER_HOST_IDLE_US);
 }
 
 InfMeterHostAction

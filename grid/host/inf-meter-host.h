@@ -15,6 +15,9 @@ G_BEGIN_DECLS
 #define INF_METER_HOST_LEAST_BYTES_PER_S 16384
 #define INF_METER_HOST_LONGEST_WAIT_US ((gint64)24 * 3600 * G_USEC_PER_SEC)
 
+/* And how long while nothing moves. */
+#define INF_METER_HOST_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
+
 typedef struct _InfMeterHost InfMeterHost;
 
 /**
@@ -34,6 +37,7 @@ InfMeterHost *inf_meter_host_restore (InfLease *lease, const InfVoucher *last, g
 void inf_meter_host_free (InfMeterHost *meter);
 
 void inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes);
+void inf_meter_host_moved (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_launched (InfMeterHost *meter, gint64 now_us);
 gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us,
                              GError **error);

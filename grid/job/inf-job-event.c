@@ -7,15 +7,14 @@ static const char *const action_texts[] = {
 };
 
 static const char *const event_texts[] = {
-  "submitted",       "restarted",     "node-stops",     "cancel-requested",
-  "hosts-found",     "hosts-missing", "tick",           "planned",
-  "plan-impossible", "program-unfit", "leased",         "lease-refused",
-  "staged",          "stage-failed",  "checked",        "check-failed",
-  "launched",        "launch-failed", "program-exited", "terminated",
-  "progress",        "moved",         "summary",        "spent",
-  "host-dead",       "link-lost",     "host-stopped",   "credits-out",
-  "node-failed",     "collected",     "collect-failed", "settled",
-  "settle-failed",   "kept",          "keep-failed",    "keep-requested",
+  "submitted",     "restarted",      "node-stops",    "cancel-requested", "hosts-found",
+  "hosts-missing", "tick",           "planned",       "plan-impossible",  "program-unfit",
+  "leased",        "lease-refused",  "staged",        "stage-failed",     "checked",
+  "check-failed",  "launched",       "launch-failed", "program-exited",   "terminated",
+  "progress",      "moved",          "held-up",       "summary",          "spent",
+  "host-dead",     "link-lost",      "host-stopped",  "credits-out",      "node-failed",
+  "collected",     "collect-failed", "settled",       "settle-failed",    "kept",
+  "keep-failed",   "keep-requested",
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);

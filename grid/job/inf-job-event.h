@@ -95,6 +95,8 @@ typedef struct
  * @INF_JOB_EVENT_PROGRESS: fraction, text
  * @INF_JOB_EVENT_MOVED: text: how far files are: inputs are read or on their way, or outputs are.
  *   What moves is not late
+ * @INF_JOB_EVENT_HELD_UP: text: whom or what the job waits for in the midst of a step; %NULL:
+ * nothing any more
  * @INF_JOB_EVENT_SUMMARY: text: the program's own one-line summary
  * @INF_JOB_EVENT_SPENT: host, ucredits: what it has been paid in this attempt, cumulative
  * @INF_JOB_EVENT_HOST_DEAD: host, text: how that was noticed, or %NULL
@@ -136,6 +138,7 @@ typedef enum
   INF_JOB_EVENT_TERMINATED,
   INF_JOB_EVENT_PROGRESS,
   INF_JOB_EVENT_MOVED,
+  INF_JOB_EVENT_HELD_UP,
   INF_JOB_EVENT_SUMMARY,
   INF_JOB_EVENT_SPENT,
   INF_JOB_EVENT_HOST_DEAD,

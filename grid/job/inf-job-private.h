@@ -54,7 +54,7 @@ struct _InfJob
 
   double progress;
   char *progress_text;
-  char *movement; /* of files in the present step, for people; not stored, NULL without */
+  char *movement; /* of files in the present step, or what holds it up; not stored, NULL without */
   char *summary;
   guint64 worst_case_ucredits;
   int exit_status;

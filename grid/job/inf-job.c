@@ -403,6 +403,11 @@ take_note (InfJob *job, const InfJobEvent *event)
       g_free (job->summary);
       job->summary = inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES);
     }
+  if (event->type == INF_JOB_EVENT_HELD_UP)
+    {
+      g_free (job->movement);
+      job->movement = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+    }
   if (event->type != INF_JOB_EVENT_PROGRESS)
     return;
   if (job->state == INF_JOB_RUNNING && event->fraction >= 0 && event->fraction <= 1)

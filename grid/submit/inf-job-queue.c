@@ -272,7 +272,12 @@ tell_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, const 
 static void
 on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
-  tell_loss (user_data, peer_id, TRUE, NULL);
+  g_autoptr (GPtrArray) runners = list_runners (user_data);
+
+  for (guint i = 0; i < runners->len; i++)
+    if (!inf_job_runner_bears_silence (runners->pdata[i]))
+      inf_job_runner_host_lost (runners->pdata[i], peer_id, TRUE, NULL);
+  inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
 static void

@@ -176,6 +176,7 @@ on_spent (InfLeaseClient *client, guint64 ucredits, gpointer user_data)
   };
 
   inf_job_runner_handle (self, &event);
+  inf_job_runner_review_silence (self);
 }
 
 static void
@@ -561,4 +562,5 @@ inf_job_runner_stop_meter (InfJobRunner *runner, const InfJobAction *action)
       if (client)
         inf_lease_client_stop_paying (client);
     }
+  inf_job_runner_review_silence (runner);
 }

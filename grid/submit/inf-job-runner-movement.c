@@ -9,7 +9,13 @@ static void
 tell (InfJobRunner *self, const char *text)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_MOVED, .text = text };
+  GHashTableIter iter;
+  gpointer client;
 
+  g_hash_table_iter_init (&iter, self->clients);
+  while (inf_job_get_state (self->job) == INF_JOB_STAGING
+         && g_hash_table_iter_next (&iter, NULL, &client))
+    inf_lease_client_reassure (client);
   inf_job_runner_handle (self, &event);
 }
 

@@ -10,6 +10,8 @@
 
 G_BEGIN_DECLS
 
+#define INF_JOB_RUNNER_NO_ROOM "waiting for room on this machine's disk"
+
 typedef struct _InfJobStop InfJobStop;
 
 /**
@@ -102,6 +104,9 @@ void inf_job_runner_stop_meter (InfJobRunner *runner, const InfJobAction *action
 InfJobAnswer *inf_job_answer_for (InfJobRunner *runner, const InfJobAction *action,
                                   const InfJobHost *host);
 void inf_job_answer_later (InfJobAnswer *answer, InfJobEventType type, GError *error);
+
+/* inf-job-runner-silence.c: hosts that don't answer while the program runs */
+void inf_job_runner_review_silence (InfJobRunner *runner);
 
 /* inf-job-runner-ending.c: what is done with each host once the program has ended */
 void inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action);

@@ -353,7 +353,7 @@ is_worth_storing (InfJobEventType type)
 {
   return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_MOVED
          && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
-         && type != INF_JOB_EVENT_HOSTS_MISSING;
+         && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_HELD_UP;
 }
 
 static void

@@ -63,6 +63,7 @@ void inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, con
                                      gpointer user_data);
 GBytes *inf_job_runner_read_file_finish (GAsyncResult *result, GError **error);
 
+gboolean inf_job_runner_bears_silence (InfJobRunner *runner);
 gboolean inf_job_runner_wants_hosts (InfJobRunner *runner);
 gboolean inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host);
 void inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan);

@@ -7,6 +7,7 @@
  * the job's core gives up what stands still. */
 
 #define LOOK_INTERVAL_S 2
+#define REASSURE_INTERVAL_US (10 * G_TIME_SPAN_SECOND)
 /* Behind the bytes that move, on a slow link */
 #define LOOK_TIMEOUT_MS 60000
 
@@ -41,6 +42,23 @@ look (gpointer user_data)
   inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_MOVED, bytes,
                         LOOK_TIMEOUT_MS, NULL, on_looked, g_object_ref (self));
   return G_SOURCE_CONTINUE;
+}
+
+/**
+ * inf_lease_client_reassure:
+ * @client: a client whose job's inputs have moved, here or to any of its hosts
+ *
+ * A host gives a lease up when it sees nothing move for a minute.
+ */
+void
+inf_lease_client_reassure (InfLeaseClient *client)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (!client->lease || now_us < client->reassured_us + REASSURE_INTERVAL_US)
+    return;
+  client->reassured_us = now_us;
+  look (client);
 }
 
 /* As inf_lease_client_ask(), without a time-out; inf_lease_client_take_late_reply() ends it. */

@@ -14,6 +14,7 @@ struct _InfLeaseClient
   InfEndpoint *endpoint;
   InfPublicKey host_key;
   char *host_name;
+  guint64 session; /* which run of the host's node is paid */
   InfLeaseRequest request;
   InfLease *lease;      /* NULL before the host has signed */
   InfLeasePayer *payer; /* NULL before anything is paid */
@@ -23,6 +24,7 @@ struct _InfLeaseClient
   InfLeaseMoved moved;  /* how far files are on their way to the host, or back */
   guint look_timer;     /* above 0 while the host works at an answer that takes long */
   gboolean is_stopped;  /* the host has confirmed that nothing runs any more */
+  gint64 reassured_us;  /* when the host was last told that files move elsewhere */
   gboolean is_looking;  /* it is being asked how far it is */
   gboolean is_restored; /* from an earlier run of this node, which signed at most: */
   guint64 signed_ucredits;

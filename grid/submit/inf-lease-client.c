@@ -386,11 +386,29 @@ gboolean
 inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
                                gint64 time_limit_us, gint64 now_us, GError **error)
 {
+  g_autoptr (InfPeerInfo) info
+      = inf_gossip_lookup (client->context->gossip, inf_endpoint_get_peer_id (client->endpoint));
+
+  client->session = info ? info->session : 0;
   client->payer = inf_lease_payer_new (client->context, client->endpoint, client->host_name,
                                        client->lease, escrowed_ucredits, time_limit_us);
   g_signal_connect (client->payer, "spent", G_CALLBACK (on_spent), client);
   g_signal_connect (client->payer, "ended", G_CALLBACK (on_ended), client);
   return inf_lease_payer_start (client->payer, now_us, error);
+}
+
+/* Returns: that of #InfPeerInfo when paying began */
+guint64
+inf_lease_client_get_session (InfLeaseClient *client)
+{
+  return client->session;
+}
+
+/* As inf_lease_payer_get_silence_us(). */
+gint64
+inf_lease_client_get_silence_us (InfLeaseClient *client)
+{
+  return client->payer ? inf_lease_payer_get_silence_us (client->payer) : 0;
 }
 
 void

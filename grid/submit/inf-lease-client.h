@@ -65,6 +65,9 @@ void inf_lease_client_stop_paying (InfLeaseClient *client);
 
 void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   GAsyncReadyCallback callback, gpointer user_data);
+void inf_lease_client_reassure (InfLeaseClient *client);
+gint64 inf_lease_client_get_silence_us (InfLeaseClient *client);
+guint64 inf_lease_client_get_session (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
 gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *result,

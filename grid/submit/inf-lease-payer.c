@@ -1,12 +1,15 @@
 #include "grid/submit/inf-lease-payer.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-meter-client.h"
 
 #include <string.h>
 
+/* An unanswered voucher is sent again: the host's disk may have had no room for it. */
 #define PAY_TIMEOUT_MS 5000
+#define SILENCE_TICK_US G_TIME_SPAN_SECOND
 
 struct _InfLeasePayer
 {
@@ -19,6 +22,10 @@ struct _InfLeasePayer
   InfMeterClient *meter;
   GCancellable *cancellable; /* of the voucher under way */
   guint timer;
+  InfLinkHold *hold;
+  GBytes *unanswered; /* the request with the last voucher, until it is acknowledged */
+  gint64 signed_us;
+  gboolean must_resend;
   gboolean is_started;
   gboolean is_finished;
 };
@@ -50,6 +57,8 @@ inf_lease_payer_finalize (GObject *object)
   InfLeasePayer *self = INF_LEASE_PAYER (object);
 
   g_clear_object (&self->cancellable);
+  g_clear_pointer (&self->hold, inf_link_hold_release);
+  g_clear_pointer (&self->unanswered, g_bytes_unref);
   g_clear_pointer (&self->meter, inf_meter_client_free);
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->endpoint, inf_endpoint_unref);
@@ -118,6 +127,8 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   InfLeasePaid paid;
 
+  if (reply)
+    g_clear_pointer (&self->unanswered, g_bytes_unref);
   if (self->is_finished)
     return;
   if (reply && inf_lease_paid_decode (&paid, reply, &error))
@@ -127,8 +138,18 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
       end (self, INF_ERROR_REFUSED, error->message);
       return;
     }
+  self->must_resend = !reply;
   /* Any other failure is the meter's to judge: an unacknowledged step ends the lease. */
   poll_meter (self);
+}
+
+static void
+send_voucher (InfLeasePayer *self)
+{
+  self->must_resend = FALSE;
+  inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_PAY,
+                        self->unanswered, PAY_TIMEOUT_MS, self->cancellable, on_paid,
+                        g_object_ref (self));
 }
 
 /* The ledger knows of the voucher before the host does, so that a crash forgets none. */
@@ -142,10 +163,10 @@ pay (InfLeasePayer *self, const InfVoucher *voucher, GError **error)
     return FALSE;
   memcpy (payload.lease_id, voucher->lease_id, sizeof payload.lease_id);
   payload.payload = inf_voucher_sign (voucher, self->context->keypair);
-  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_PAY);
+  self->unanswered = inf_lease_payload_encode (&payload, INF_KIND_LEASE_PAY);
+  self->signed_us = g_get_monotonic_time ();
   g_bytes_unref (payload.payload);
-  inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_PAY, request,
-                        PAY_TIMEOUT_MS, self->cancellable, on_paid, g_object_ref (self));
+  send_voucher (self);
   return TRUE;
 }
 
@@ -155,6 +176,8 @@ on_timer (gpointer user_data)
   InfLeasePayer *self = user_data;
 
   self->timer = 0;
+  if (self->must_resend)
+    send_voucher (self);
   poll_meter (self);
   return G_SOURCE_REMOVE;
 }
@@ -165,6 +188,8 @@ wait_for_deadline (InfLeasePayer *self, gint64 now_us)
   gint64 deadline_us = inf_meter_client_get_deadline_us (self->meter);
 
   g_clear_handle_id (&self->timer, g_source_remove);
+  if (self->unanswered)
+    deadline_us = MIN (deadline_us, now_us + SILENCE_TICK_US);
   if (deadline_us == G_MAXINT64)
     return;
   gint64 wait_ms = (MAX (deadline_us - now_us, 0) + 999) / 1000;
@@ -202,6 +227,12 @@ poll_meter (InfLeasePayer *self)
       /* The job's own clock ends the program; there is nothing more to pay. */
       return;
     case INF_METER_CLIENT_STOP_UNSERVED:
+      /* A voucher does not leave before the disk has it. */
+      if (inf_db_is_stuck ())
+        {
+          end (self, INF_ERROR_FAILED, "this machine's disk has no room to write down payments");
+          return;
+        }
       reason = g_strdup_printf ("%s no longer answers to payments", self->host_name);
       end (self, INF_ERROR_UNREACHABLE, reason);
       return;
@@ -223,6 +254,10 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
   if (!inf_meter_client_start (payer->meter, now_us, error))
     return FALSE;
   payer->is_started = TRUE;
+  /* One step longer than the meter, which can give the better reason. */
+  const InfLeaseTerms *terms = inf_lease_get_terms (payer->lease);
+  payer->hold = inf_links_hold (payer->context->links, inf_endpoint_get_peer_id (payer->endpoint),
+                                2 * terms->step_us + terms->grace_us);
   poll_meter (payer);
   return TRUE;
 }
@@ -239,8 +274,22 @@ inf_lease_payer_finish (InfLeasePayer *payer)
   if (payer->is_finished)
     return;
   payer->is_finished = TRUE;
+  g_clear_pointer (&payer->hold, inf_link_hold_release);
   g_clear_handle_id (&payer->timer, g_source_remove);
   inf_meter_client_finish (payer->meter, g_get_monotonic_time ());
+}
+
+/**
+ * inf_lease_payer_get_silence_us:
+ * @payer: a payer
+ *
+ * Returns: for how long the last voucher has had no answer; 0: it has one. Meanwhile `spent` is
+ *   emitted every second
+ */
+gint64
+inf_lease_payer_get_silence_us (InfLeasePayer *payer)
+{
+  return payer->unanswered ? g_get_monotonic_time () - payer->signed_us : 0;
 }
 
 gboolean

@@ -27,6 +27,7 @@ InfLeasePayer *inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoin
 
 gboolean inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error);
 void inf_lease_payer_finish (InfLeasePayer *payer);
+gint64 inf_lease_payer_get_silence_us (InfLeasePayer *payer);
 gboolean inf_lease_payer_is_started (InfLeasePayer *payer);
 
 void inf_lease_payer_settle (InfLeasePayer *payer, const InfBill *bill,

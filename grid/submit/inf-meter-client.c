@@ -215,6 +215,14 @@ make_voucher (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_voucher)
   ret_voucher->cumulative_ucredits = inf_price_cost (terms->price_ucredits, meter->covers_ms);
 }
 
+/* Time that no voucher covers is not counted, here as on the host. */
+static void
+skip_outage (InfMeterClient *meter, gint64 now_us)
+{
+  if (meter->sequence > 0 && inf_lease_outlasts_outages (meter->lease))
+    meter->start_us = MAX (meter->start_us, now_us - (gint64)meter->covers_ms * 1000);
+}
+
 /**
  * inf_meter_client_poll:
  * @meter: a meter
@@ -233,6 +241,7 @@ inf_meter_client_poll (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_vou
 
   if (meter->phase != RUNNING)
     return INF_METER_CLIENT_WAIT;
+  skip_outage (meter, now_us);
   if (elapsed_us (meter, now_us) >= stop_at_us (meter, &stop) && meter->sequence > 0)
     return stop;
   if (meter->is_in_flight)

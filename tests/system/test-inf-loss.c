@@ -201,6 +201,8 @@ add_tests (void)
   payload = grid_payload ();
   grid = grid_start (4);
   grid_set_hosting (grid, "oak", FALSE);
+  for (guint i = 2; i <= 4; i++)
+    grid_must (grid, grid_host (grid, i), "host", "set", "--patience", "3s", NULL);
   g_test_add_func ("/loss/a-host-is-killed", test_a_host_is_killed);
   g_test_add_func ("/loss/a-host-is-cut-off", test_a_host_is_cut_off);
   g_test_add_func ("/loss/a-spare-host-steps-in", test_a_spare_host_steps_in);

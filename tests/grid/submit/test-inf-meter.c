@@ -301,8 +301,6 @@ test_both_sides_agree_to_the_micro_credit (void)
   g_assert_no_error (error);
 }
 
-/* What is recorded with a voucher must never be more than the bill that follows: a host that is
- * killed in between goes by the record, and refused what its client had paid. */
 /* A client that never starts its program blocks the slots for a while, not for weeks; one with much
  * to send on a slow link has the time for that. */
 static void
@@ -312,16 +310,74 @@ test_waiting_for_a_program_is_bounded (void)
   const gint64 half_an_hour = 1800 * SECOND;
 
   inf_meter_host_expect (host, T0, 0);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 60 * SECOND);
+  inf_meter_host_moved (host, T0 + half_an_hour - SECOND);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour - 1), ==, INF_METER_HOST_WAIT);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour), ==, INF_METER_HOST_STOP_UNPAID);
-  inf_meter_host_expect (host, T0 + SECOND, 16384 * 3600);
+  inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 16384 * 3600);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + half_an_hour + HOUR);
-  inf_meter_host_expect (host, T0 + SECOND, G_MAXUINT64);
+  inf_meter_host_expect (host, T0 + 24 * HOUR - SECOND, G_MAXUINT64);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 24 * HOUR);
-  inf_meter_host_launched (host, T0 + HOUR);
-  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + HOUR + 10 * SECOND);
+  inf_meter_host_launched (host, T0 + 24 * HOUR);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 24 * HOUR + 10 * SECOND);
 }
 
+static InfLease *
+patient_lease (void)
+{
+  g_autoptr (InfLease) usual = fixture_lease (PRICE);
+  g_autoptr (InfKeypair) host = fixture_keypair (1);
+  InfLeaseTerms terms = *inf_lease_get_terms (usual);
+
+  terms.grace_us = 60 * SECOND;
+  return inf_lease_sign (&terms, host);
+}
+
+static void
+test_both_meters_stand_still_in_an_outage (void)
+{
+  g_autoptr (InfLease) lease = patient_lease ();
+  g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
+  g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, MUCH, HOUR);
+  const gint64 back_us = T0 + 65 * SECOND, end_us = back_us + 10 * SECOND;
+  InfMeterClientAction action;
+  InfSettlement settlement;
+  InfBill bill;
+
+  inf_meter_client_start (client, T0, NULL);
+  run (client, host, T0 + 9 * SECOND, &action);
+  InfVoucher late = expect_payment (client, T0 + 10 * SECOND);
+  expect_action (client, back_us, INF_METER_CLIENT_WAIT);
+  g_assert_cmpint (inf_meter_host_poll (host, back_us), ==, INF_METER_HOST_WAIT);
+  inf_meter_host_pay (host, &late, back_us, NULL);
+  inf_meter_client_acknowledged (client, late.cumulative_ucredits, back_us);
+  run (client, host, end_us, &action);
+  inf_meter_host_finish (host, end_us);
+  inf_meter_client_finish (client, end_us);
+  inf_meter_host_get_bill (host, &bill);
+  g_assert_true (inf_meter_client_settle_bill (client, &bill, &settlement, NULL));
+  g_assert_cmpuint (settlement.served_ms, ==, 21000);
+  g_assert_cmpuint (inf_meter_client_get_signed_ucredits (client), ==, 24000);
+}
+
+static void
+test_feigned_outages_are_bounded (void)
+{
+  g_autoptr (InfLease) lease = patient_lease ();
+  g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
+  gint64 now_us = T0;
+
+  for (guint i = 1; i <= 100; i++)
+    {
+      inf_meter_host_pay (host, &(InfVoucher){ .sequence = i, .covers_ms = i * 1000 }, now_us,
+                          NULL);
+      now_us = inf_meter_host_get_deadline_us (host);
+    }
+  g_assert_cmpint (now_us - T0, ==, (100 + 2 * 60 + 10) * SECOND);
+}
+
+/* What is recorded with a voucher must never be more than the bill that follows: a host that is
+ * killed in between goes by the record, and refused what its client had paid. */
 static void
 test_late_voucher_does_not_add_to_the_bill (void)
 {
@@ -440,6 +496,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("bounded-wait", test_waiting_for_a_program_is_bounded);
+  ADD ("outage", test_both_meters_stand_still_in_an_outage);
+  ADD ("feigned-outages", test_feigned_outages_are_bounded);
   ADD ("late-voucher", test_late_voucher_does_not_add_to_the_bill);
   ADD ("first-step-is-paid-in-advance", test_first_step_is_paid_in_advance);
   ADD ("next-step-is-paid-when-half-is-left", test_next_step_is_paid_when_half_is_left);
