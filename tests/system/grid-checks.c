@@ -344,3 +344,79 @@ grid_await_clean (Grid *grid)
   grid_poll (is_clean, grid, GRID_TIMEOUT_MS, "no lease is left, and every slot is free");
   grid_await_settled (grid);
 }
+
+/**
+ * grid_shrink_disk:
+ * @grid: a grid
+ * @host: one of its machines; its node is stopped, and has 64 MB for its state until the machine
+ * ends
+ */
+void
+grid_shrink_disk (Grid *grid, const char *host)
+{
+  const char *script = "set -e\n"
+                       "mv $INFINITY_HOME $INFINITY_HOME.old && mkdir -m 700 $INFINITY_HOME\n"
+                       "mount -t tmpfs -o size=64m,mode=700 none $INFINITY_HOME\n"
+                       "cp -a $INFINITY_HOME.old/. $INFINITY_HOME\n";
+
+  grid_must (grid, host, "daemon", "stop", NULL);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, host, script, NULL), ==, 0);
+}
+
+/**
+ * grid_set_disk_full:
+ * @grid: a grid
+ * @host: a machine after grid_shrink_disk()
+ * @is_full: whether it is to have no room left
+ */
+void
+grid_set_disk_full (Grid *grid, const char *host, gboolean is_full)
+{
+  const char *script
+      = is_full ? "! head -c 64M /dev/zero >>$INFINITY_HOME/fill" : "rm -f $INFINITY_HOME/fill";
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, host, script, NULL), ==, 0);
+}
+
+typedef struct
+{
+  Grid *grid;
+  const char *job, *key, *text;
+} Said;
+
+static gboolean
+is_said (gpointer data)
+{
+  Said *said = data;
+  g_autoptr (JsonNode) job = grid_job (said->grid, "oak", said->job);
+
+  return strstr (grid_text (job, said->key), said->text) != NULL;
+}
+
+/**
+ * grid_await_text:
+ * @grid: a grid
+ * @job: one of oak's
+ * @key: of `infinity job show --json`
+ * @text: what is to appear there
+ */
+void
+grid_await_text (Grid *grid, const char *job, const char *key, const char *text)
+{
+  grid_poll (is_said, &(Said){ grid, job, key, text }, GRID_TIMEOUT_MS, text);
+}
+
+static gboolean
+are_jobs_over (gpointer data)
+{
+  AtHost *at = data;
+  g_autoptr (JsonNode) status = grid_json (at->grid, at->host, "status", NULL);
+
+  return grid_number (status, "jobs-active") == 0;
+}
+
+void
+grid_await_jobs_over (Grid *grid, const char *host, int timeout_ms)
+{
+  grid_poll (are_jobs_over, &(AtHost){ grid, host }, timeout_ms, "all jobs are over");
+}

@@ -20,6 +20,11 @@ void grid_await_node_gone (Grid *grid, const char *host);
 char *grid_lease_id (Grid *grid, const char *host);
 gint64 grid_await_processes_gone_us (Grid *grid, const char *const *hosts);
 
+void grid_shrink_disk (Grid *grid, const char *host);
+void grid_set_disk_full (Grid *grid, const char *host, gboolean is_full);
+void grid_await_text (Grid *grid, const char *job, const char *key, const char *text);
+void grid_await_jobs_over (Grid *grid, const char *host, int timeout_ms);
+
 gint64 grid_credits (Grid *grid, const char *host, const char *key);
 void grid_await_settled (Grid *grid);
 void grid_await_clean (Grid *grid);

@@ -21,6 +21,7 @@ system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 grid_app = executable('grid-app', 'grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'grid-clock.c', name_prefix: '')
 grid_guest = executable('grid-guest', 'grid-guest.c', dependencies: grid_chat_dep)
+grid_halt = shared_module('grid-halt', 'grid-halt.c', name_prefix: '', dependencies: glib_dep)
 grid_liar = executable('grid-liar', 'grid-liar.c', dependencies: gossip_dep)
 grid_payload = executable('grid-payload', 'grid-payload.c')
 grid_replayer = executable('grid-replayer', 'grid-replayer.c')
@@ -33,7 +34,9 @@ system_tests = {
   'inf-containment': [],
   'inf-contract': [],
   'inf-credits': [],
+  'inf-crowded': [],
   'inf-discovery': [],
+  'inf-every-state': [],
   'inf-files': [],
   'inf-folders': [],
   'inf-habits': [],
@@ -46,6 +49,7 @@ system_tests = {
   'inf-killed': [],
   'inf-large-files': [],
   'inf-loss': [],
+  'inf-outage': [],
   'inf-outcome': [],
   'inf-owner': [],
   'inf-partition': [],
@@ -61,7 +65,7 @@ system_tests = {
   'inf-udp-blocked': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_stranger, reference_sum_product, system_mpi]
+  grid_halt, grid_stranger, reference_sum_product, system_mpi]
 
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']
@@ -105,6 +109,12 @@ test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow']
 # files that take three minutes each way
 test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
+
+# forty jobs, the other faults in every state, a cut of half a minute
+foreach name : ['crowded', 'every-state', 'outage']
+  test('grid-' + name + '-slow', system_programs['inf-' + name], args: ['-m', 'slow'], suite: 'slow',
+    protocol: 'tap', env: test_env, timeout: 600, depends: system_depends, is_parallel: name != 'crowded')
+endforeach
 
 # a host as its owner sees it
 if has_apps and host_lab_test

@@ -68,6 +68,29 @@ run_hang (int rank)
     pause ();
 }
 
+/* The ranks talk until an answer has taken long. */
+static int
+run_outlast (void)
+{
+  double took_s = 0, longest_s = 0;
+
+  MPI_Barrier (MPI_COMM_WORLD);
+  printf ("waiting\n");
+  fflush (stdout);
+  while (longest_s < 8)
+    {
+      double began_s = MPI_Wtime ();
+      MPI_Request request;
+
+      /* MPI's own waiting would take a whole core */
+      MPI_Iallreduce (&took_s, &longest_s, 1, MPI_DOUBLE, MPI_MAX, MPI_COMM_WORLD, &request);
+      for (int is_done = 0; !is_done; usleep (10000))
+        MPI_Test (&request, &is_done, MPI_STATUS_IGNORE);
+      took_s = MPI_Wtime () - began_s;
+    }
+  return 0;
+}
+
 static int
 run_spawn (char **argv)
 {
@@ -106,6 +129,8 @@ main (int argc, char **argv)
     MPI_Abort (MPI_COMM_WORLD, atoi (argv[2]));
   else if (argc == 3 && strcmp (argv[1], "signal") == 0 && rank == n_ranks - 1)
     raise (atoi (argv[2]));
+  else if (argc == 2 && strcmp (argv[1], "outlast") == 0)
+    status = run_outlast ();
   else if (argc == 2 && strcmp (argv[1], "hang") == 0)
     run_hang (rank);
   MPI_Finalize ();

@@ -1,0 +1,239 @@
+#include "tests/system/grid-checks.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+
+/* One fault in each state of a job that oak runs on elm. The job is done in the end with the right
+ * result, every account is exact, and nothing is left behind. */
+
+static const char *const states[]
+    = { "queued",    "planning", "leasing",    "staging",  "checking",
+        "launching", "running",  "collecting", "settling", "keeping" };
+
+static Grid *grid;
+static char job[32];
+static InfLabProcess *submitting;
+
+static void
+start_nodes (void)
+{
+  g_autofree char *module = grid_built ("tests/system/grid-halt.so");
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *script = g_strdup_printf (
+      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' status", module,
+      infinity);
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
+  grid_must (grid, "elm", "status", NULL);
+}
+
+static gboolean
+is_halted (gpointer unused)
+{
+  g_autofree char *state = grid_read (grid, "oak", "halted");
+
+  return state != NULL;
+}
+
+static void
+halt_in (const char *state)
+{
+  static guint n_jobs;
+
+  g_snprintf (job, sizeof job, "walk-%u", ++n_jobs);
+  grid_write_integers (grid, "oak", "numbers", 1000, n_jobs);
+  if (g_str_equal (state, "queued"))
+    grid_set_hosting (grid, "elm", FALSE);
+  else
+    grid_write (grid, "oak", "halt-at", state);
+  submitting = grid_spawn (grid, "oak", "submit", "submit", "--name", "walk", "--retries", "10",
+                           "--input", "/tmp/numbers", "--to", "/tmp/out", "--force", "/bin/sh",
+                           "-c", "cp numbers copy", NULL);
+  if (!g_str_equal (state, "queued"))
+    {
+      grid_poll (is_halted, NULL, GRID_TIMEOUT_MS, state);
+      return;
+    }
+  g_assert_cmpint (grid_await_exit (submitting), ==, 0);
+  grid_await_state (grid, "oak", job, state);
+}
+
+static void
+go_on (void)
+{
+  g_autofree char *path = grid_path (grid, "oak", "halted");
+
+  g_unlink (path);
+}
+
+static void
+expect_done (void)
+{
+  start_nodes ();
+  grid_must (grid, "elm", "host", "start", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_must (grid, "oak", "results", "--verify", job, NULL);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "cmp /tmp/numbers /tmp/out/copy", NULL), ==,
+                   0);
+  grid_await_clean (grid);
+  g_clear_pointer (&submitting, inf_lab_process_free);
+}
+
+static void
+kill_node (const char *host)
+{
+  grid_signal_node (grid, host, SIGKILL);
+  grid_await_node_gone (grid, host);
+}
+
+static void
+kill_submitter (void)
+{
+  kill_node ("oak");
+}
+
+static void
+kill_host (void)
+{
+  kill_node ("elm");
+}
+
+static void
+kill_both (void)
+{
+  kill_node ("oak");
+  kill_node ("elm");
+}
+
+static void
+stop_submitter (void)
+{
+  grid_signal_node (grid, "oak", SIGTERM);
+  go_on ();
+  grid_await_node_gone (grid, "oak");
+}
+
+static void
+disconnect_host (void)
+{
+  g_autoptr (InfLabProcess) process
+      = grid_spawn (grid, "elm", "disconnect", "disconnect", "--stop", NULL);
+
+  go_on ();
+  g_assert_cmpint (grid_await_exit (process), ==, 0);
+  grid_must (grid, "elm", "connect", NULL);
+}
+
+/* oak has to run to take the order. While elm stands still, a job that needs it stays in its state.
+ */
+static gboolean
+is_disconnecting (gpointer unused)
+{
+  g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
+
+  return !g_str_equal (grid_text (status, "connection"), "connected");
+}
+
+static void
+disconnect_submitter (void)
+{
+  grid_signal_node (grid, "elm", SIGSTOP);
+  g_autoptr (InfLabProcess) process
+      = grid_spawn (grid, "oak", "disconnect", "disconnect", "--stop", NULL);
+  go_on ();
+  grid_poll (is_disconnecting, NULL, GRID_TIMEOUT_MS, "oak disconnects");
+  grid_signal_node (grid, "elm", SIGCONT);
+  g_assert_cmpint (grid_await_exit (process), ==, 0);
+  grid_must (grid, "oak", "connect", NULL);
+}
+
+static gboolean
+has_met_the_disk (gpointer unused)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+
+  return strstr ("done failed", grid_text (shown, "state")) || grid_number (shown, "attempt") > 1
+         || strstr (grid_text (shown, "progress-text"), "disk");
+}
+
+static void
+fill_disk_of (const char *host)
+{
+  grid_set_disk_full (grid, host, TRUE);
+  go_on ();
+  grid_poll (has_met_the_disk, NULL, GRID_TIMEOUT_MS, "the job says what holds it up");
+  grid_set_disk_full (grid, host, FALSE);
+}
+
+static void
+fill_hosts_disk (void)
+{
+  fill_disk_of ("elm");
+}
+
+static void
+fill_submitters_disk (void)
+{
+  fill_disk_of ("oak");
+  grid_wait (grid, "oak", job);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);
+  if (*grid_text (shown, "unkept"))
+    grid_must (grid, "oak", "job", "keep", job, NULL);
+}
+
+static const struct
+{
+  const char *name;
+  void (*strike) (void);
+  gboolean is_slow;
+  const char *states; /* NULL: all */
+} faults[] = {
+  { "submitter-killed", kill_submitter, FALSE },
+  { "submitter-disconnected", disconnect_submitter, FALSE },
+  { "submitter-stopped", stop_submitter, TRUE },
+  { "host-killed", kill_host, TRUE },
+  { "host-disconnected", disconnect_host, TRUE },
+  { "both-killed", kill_both, TRUE },
+  { "submitter-full", fill_submitters_disk, TRUE, "staging running collecting keeping" },
+  { "host-full", fill_hosts_disk, TRUE, "staging running collecting keeping" },
+};
+
+static void
+test_fault (gconstpointer data)
+{
+  guint number = GPOINTER_TO_UINT (data);
+
+  halt_in (states[number % G_N_ELEMENTS (states)]);
+  faults[number / G_N_ELEMENTS (states)].strike ();
+  go_on ();
+  expect_done ();
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (2);
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_shrink_disk (grid, "oak");
+  grid_shrink_disk (grid, "elm");
+  start_nodes ();
+  for (guint i = 0; i < G_N_ELEMENTS (faults); i++)
+    for (guint k = 0; k < G_N_ELEMENTS (states); k++)
+      {
+        g_autofree char *path = g_strdup_printf ("/killed/%s/%s", faults[i].name, states[k]);
+
+        if (faults[i].is_slow == g_test_slow ()
+            && (!faults[i].states || strstr (faults[i].states, states[k])))
+          g_test_add_data_func (path, GUINT_TO_POINTER (i * G_N_ELEMENTS (states) + k), test_fault);
+      }
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}

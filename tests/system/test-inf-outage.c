@@ -1,0 +1,111 @@
+#include "tests/system/grid-checks.h"
+
+#include <stdio.h>
+
+/* A host's network is away for a while, and its job goes on. */
+
+#define PRICE_UCREDITS 1000
+
+static Grid *grid;
+static char *payload;
+
+static char *
+start_and_cut (const char *program, const char *verb)
+{
+  char *job = grid_submit (grid, "oak", "--nodes", "2", program, verb, NULL);
+
+  grid_await_waiting (grid, job, 2);
+  g_assert_true (inf_lab_cut (grid->lab, "ash", NULL));
+  grid_await_peer_state (grid, "oak", "ash", "dead");
+  return job;
+}
+
+static gint64 cut_s;
+
+static gboolean
+has_been_silent (gpointer job)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  int seconds = 0;
+
+  g_assert_cmpstr (grid_text (shown, "reason"), ==, "");
+  sscanf (grid_text (shown, "progress-text"), "ash has not answered for %d s", &seconds);
+  return seconds >= cut_s;
+}
+
+static void
+test_a_cut_is_survived (void)
+{
+  g_autofree char *program = grid_built ("tests/system/system-mpi");
+  g_autofree char *job = start_and_cut (program, "outlast");
+
+  /* longer than gossip and pings wait */
+  cut_s = g_test_slow () ? 30 : 10;
+  grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job says who does not answer");
+  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_await_clean (grid);
+  gint64 unpaid = grid_credits (grid, "elm", "balance") - grid_credits (grid, "ash", "balance");
+  g_assert_cmpint (unpaid, >=, (cut_s - 4) * PRICE_UCREDITS);
+}
+
+/* All waiting in these ends before the lease's patience would. */
+static void
+test_a_cancel_does_not_wait (void)
+{
+  g_autofree char *job = start_and_cut (payload, "wait");
+
+  grid_must (grid, "oak", "job", "cancel", job, NULL);
+  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  grid_await_clean (grid);
+}
+
+static void
+test_a_restarted_host_is_not_waited_for (void)
+{
+  g_autofree char *job = start_and_cut (payload, "wait");
+
+  g_assert_true (inf_lab_kill (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_boot (grid->lab, "ash", NULL));
+  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  grid_refused (grid, 125, "ash", "oak", "job", "wait", job, NULL);
+  grid_await_clean (grid);
+}
+
+/* elm has its input at once, and then waits for more than a minute. */
+static void
+test_a_host_waits_while_files_move_elsewhere (void)
+{
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "head -c 9M /dev/urandom >/tmp/large", NULL),
+                   ==, 0);
+  g_assert_true (inf_lab_rate (grid->lab, "ash", 1, NULL));
+  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--input", "/tmp/large", payload,
+                                      "doze", "0", NULL);
+  grid_await_jobs_over (grid, "oak", 4 * GRID_TIMEOUT_MS);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+}
+
+static void
+add_tests (void)
+{
+  payload = grid_payload ();
+  grid = grid_start (3);
+  grid_set_hosting (grid, "oak", FALSE);
+  g_test_add_func ("/outage/survived", test_a_cut_is_survived);
+  if (!g_test_slow ())
+    return;
+  g_test_add_func ("/outage/cancelled", test_a_cancel_does_not_wait);
+  g_test_add_func ("/outage/restarted", test_a_restarted_host_is_not_waited_for);
+  g_test_add_func ("/outage/slow-neighbour", test_a_host_waits_while_files_move_elsewhere);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  g_free (payload);
+  return status;
+}
