@@ -39,7 +39,8 @@
 #define STAGE_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
-#define MAX_REGROUPINGS 8
+/* plans in a row that may come to nothing without costing an attempt */
+#define MAX_FREE_ROUNDS 8
 #define MAX_PROGRESS_BYTES 256
 
 /**
@@ -126,7 +127,7 @@ step_failed (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
 
   /* Nothing has run, and neither host is to blame: that costs no attempt. */
   if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
-      && turn->job->refusals++ < MAX_REGROUPINGS)
+      && turn->job->refusals++ < MAX_FREE_ROUNDS)
     inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
   else if (host)
     inf_job_turn_fail (turn, host, event->code, text, cause);
@@ -384,11 +385,15 @@ credits_out (InfJobTurn *turn, const InfJobEvent *event)
 static void
 node_failed (InfJobTurn *turn, const char *text)
 {
+  /* Nothing has run yet, and the next round begins only when the disk takes the job again. */
+  gboolean tries_again = turn->job->spec->wait_for_hosts && turn->job->state < INF_JOB_LAUNCHING
+                         && turn->job->refusals++ < MAX_FREE_ROUNDS;
+
   if (turn->job->state == INF_JOB_RUNNING && turn->job->outcome != INF_JOB_OUTCOME_NONE)
     inf_job_turn_stop_program (turn);
   else if (turn->job->state >= INF_JOB_PLANNING && turn->job->state <= INF_JOB_RUNNING)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_FAILED, text,
-                      inf_job_cause_of_host ("node-failed", NULL, text));
+    inf_job_turn_end (turn, tries_again ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+                      INF_ERROR_FAILED, text, inf_job_cause_of_host ("node-failed", NULL, text));
 }
 
 static void
@@ -402,11 +407,6 @@ take_note (InfJob *job, const InfJobEvent *event)
     {
       g_free (job->summary);
       job->summary = inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES);
-    }
-  if (event->type == INF_JOB_EVENT_HELD_UP)
-    {
-      g_free (job->movement);
-      job->movement = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
     }
   if (event->type != INF_JOB_EVENT_PROGRESS)
     return;
@@ -494,6 +494,13 @@ dispatch (InfJobTurn *turn, const InfJobEvent *event)
 {
   InfJob *job = turn->job;
 
+  /* also when it is over, and only the disk does not know yet */
+  if (event->type == INF_JOB_EVENT_HELD_UP)
+    {
+      g_free (job->movement);
+      job->movement = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+      return;
+    }
   if (event->type == INF_JOB_EVENT_KEEP_REQUESTED)
     {
       if (inf_job_is_finished (job) && job->unkept)

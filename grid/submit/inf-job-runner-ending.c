@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-runner-private.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 
 #include <string.h>
@@ -9,11 +10,51 @@
 
 /* Until this machine's disk has room again */
 #define WRITE_RETRY_S 2
+#define MAX_ROOM_WAIT_US G_TIME_SPAN_HOUR
+
+static void on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data);
+
+static void
+collect_again (gpointer user_data)
+{
+  InfJobAnswer *answer = user_data;
+  InfJobRunner *self = answer->runner;
+
+  if (!self->is_at_rest && answer->round == inf_job_get_round (self->job)
+      && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
+    inf_lease_client_stop_async (inf_job_runner_get_client (self, &answer->host),
+                                 "the program has ended", on_stopped_to_collect, answer);
+  else
+    inf_job_answer_free (answer);
+}
+
+/* Outputs that don't fit fail a job at once only where it is not to wait for anything. */
+static gboolean
+waits_for_room (InfJob *job, InfLeaseClient *client, const GError *error)
+{
+  gint64 began_unix_us = inf_job_get_step (job, INF_JOB_COLLECTING)->began_unix_us;
+
+  return inf_db_is_stuck ()
+         || (inf_job_get_spec (job)->wait_for_hosts && inf_lease_client_get_statement (client)
+             && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+             && g_get_real_time () - began_unix_us < MAX_ROOM_WAIT_US);
+}
 
 /* A host that says nothing at all is gone, whether its link has noticed that or not. */
 static void
 collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
 {
+  if (waits_for_room (answer->runner->job, client, error))
+    {
+      g_autofree char *text
+          = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
+      InfJobEvent moved = { .type = INF_JOB_EVENT_MOVED, .round = answer->round, .text = text };
+
+      inf_job_runner_handle (answer->runner, &moved);
+      g_timeout_add_once (WRITE_RETRY_S * 1000, collect_again,
+                          inf_job_answer_new (answer->runner, answer->round, &answer->host));
+      return;
+    }
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
     error->code = INF_ERROR_UNREACHABLE;
   InfJobEvent event = {

@@ -10,8 +10,6 @@
 
 G_BEGIN_DECLS
 
-#define INF_JOB_RUNNER_NO_ROOM "waiting for room on this machine's disk"
-
 typedef struct _InfJobStop InfJobStop;
 
 /**
@@ -37,6 +35,8 @@ struct _InfJobRunner
   guint timer;
   GPtrArray *waiting_actions; /* of InfJobAction: taken once the job is in its store */
   guint store_timer;
+  guint disk_timer;
+  gboolean is_disk_full; /* as the job has said */
   gboolean is_flushing;
   gboolean must_flush_again;
   InfJobLog *log;

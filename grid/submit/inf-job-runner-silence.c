@@ -38,10 +38,7 @@ inf_job_runner_review_silence (InfJobRunner *runner)
         text = g_strdup_printf ("%s has not answered for %d s", host->name,
                                 (int)(silence_us / G_TIME_SPAN_SECOND));
     }
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_HELD_UP,
-    .text = inf_db_is_stuck () ? INF_JOB_RUNNER_NO_ROOM : text,
-  };
-  if (inf_job_get_state (runner->job) == INF_JOB_RUNNING)
+  InfJobEvent event = { .type = INF_JOB_EVENT_HELD_UP, .text = text };
+  if (inf_job_get_state (runner->job) == INF_JOB_RUNNING && !inf_db_is_stuck ())
     inf_job_runner_handle (runner, &event);
 }

@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-runner-private.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/submit/inf-job-planner.h"
 
@@ -11,6 +12,7 @@
  * actions that come of them, and arms the timer for the core's next deadline. */
 
 #define STORE_RETRY_S 2
+#define DISK_LOOK_MS 1000
 /* Ten times a second is more than anybody reads. */
 #define NEWS_INTERVAL_MS 100
 /* A restarted node hears of its peers again within a second or two. */
@@ -52,6 +54,7 @@ inf_job_runner_finalize (GObject *object)
 
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_handle_id (&self->store_timer, g_source_remove);
+  g_clear_handle_id (&self->disk_timer, g_source_remove);
   g_clear_handle_id (&self->restart_timer, g_source_remove);
   g_clear_handle_id (&self->news_timer, g_source_remove);
   g_free (self->said[0]);
@@ -405,6 +408,41 @@ inf_job_runner_tell (InfJobRunner *runner, InfJobNews news)
   emit_news (runner);
 }
 
+/* Nothing is said to a host before the disk has what it rests on. */
+static gboolean
+on_disk_timer (gpointer user_data)
+{
+  g_autoptr (InfJobRunner) self = g_object_ref (user_data);
+  const char *text = inf_db_is_stuck () ? "waiting for room on this machine's disk" : NULL;
+
+  self->disk_timer = 0;
+  /* Hosts keep outputs for a day, so collecting is not late meanwhile. */
+  if (text && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
+    inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_MOVED, .text = text });
+  if (text || self->is_disk_full)
+    inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_HELD_UP, .text = text });
+  self->is_disk_full = text != NULL;
+  return G_SOURCE_REMOVE;
+}
+
+/* Whether @event would blame a host that has had no word, or no pay, from a node with a full disk.
+ */
+static gboolean
+is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
+{
+  InfJobState state = inf_job_get_state (self->job);
+
+  if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_stuck ())
+    return FALSE;
+  if (state < INF_JOB_RUNNING)
+    return event->code == INF_ERROR_TIMED_OUT || event->type == INF_JOB_EVENT_TICK;
+  if (event->type != INF_JOB_EVENT_LINK_LOST && event->type != INF_JOB_EVENT_HOST_STOPPED)
+    return FALSE;
+  InfLeaseClient *client = inf_job_runner_get_client (self, event->host);
+  InfLease *lease = client ? inf_lease_client_get_lease (client) : NULL;
+  return lease && inf_lease_client_get_silence_us (client) >= inf_lease_get_terms (lease)->grace_us;
+}
+
 /**
  * inf_job_runner_handle:
  * @runner: a runner
@@ -413,10 +451,14 @@ inf_job_runner_tell (InfJobRunner *runner, InfJobNews news)
 void
 inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
 {
+  static const InfJobEvent no_room
+      = { .type = INF_JOB_EVENT_NODE_FAILED, .text = "this machine's disk was full for too long" };
   g_autoptr (InfJobRunner) keep = g_object_ref (runner);
 
   if (runner->is_at_rest)
     return;
+  if (is_fault_of_own_disk (runner, event))
+    event = &no_room;
   InfJobState before = inf_job_get_state (runner->job);
   g_autoptr (GPtrArray) actions
       = inf_job_handle (runner->job, g_get_monotonic_time (), g_get_real_time (), event);
@@ -425,6 +467,8 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     flush (runner);
   InfJobState after = inf_job_get_state (runner->job);
+  if (after != INF_JOB_QUEUED && runner->disk_timer == 0)
+    runner->disk_timer = g_timeout_add (DISK_LOOK_MS, on_disk_timer, runner);
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     g_signal_emit_by_name (runner, "slots-changed");

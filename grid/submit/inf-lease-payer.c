@@ -23,7 +23,8 @@ struct _InfLeasePayer
   GCancellable *cancellable; /* of the voucher under way */
   guint timer;
   InfLinkHold *hold;
-  GBytes *unanswered; /* the request with the last voucher, until it is acknowledged */
+  InfVoucher voucher; /* the last one */
+  gboolean is_unanswered;
   gint64 signed_us;
   gboolean must_resend;
   gboolean is_started;
@@ -58,7 +59,6 @@ inf_lease_payer_finalize (GObject *object)
 
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->hold, inf_link_hold_release);
-  g_clear_pointer (&self->unanswered, g_bytes_unref);
   g_clear_pointer (&self->meter, inf_meter_client_free);
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->endpoint, inf_endpoint_unref);
@@ -127,8 +127,7 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   InfLeasePaid paid;
 
-  if (reply)
-    g_clear_pointer (&self->unanswered, g_bytes_unref);
+  self->is_unanswered = !reply;
   if (self->is_finished)
     return;
   if (reply && inf_lease_paid_decode (&paid, reply, &error))
@@ -143,37 +142,34 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   poll_meter (self);
 }
 
+/* The ledger knows of the voucher before the host does, so that a crash forgets none. A full disk
+ * is waited for like an outage. */
 static void
 send_voucher (InfLeasePayer *self)
 {
-  self->must_resend = FALSE;
-  inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_PAY,
-                        self->unanswered, PAY_TIMEOUT_MS, self->cancellable, on_paid,
-                        g_object_ref (self));
-}
-
-/* The ledger knows of the voucher before the host does, so that a crash forgets none. */
-static gboolean
-pay (InfLeasePayer *self, const InfVoucher *voucher, GError **error)
-{
+  g_autoptr (GError) error = NULL;
   InfLeasePayload payload;
 
-  if (!inf_ledger_note_signed (self->context->ledger, voucher->lease_id,
-                               voucher->cumulative_ucredits, error))
-    return FALSE;
-  memcpy (payload.lease_id, voucher->lease_id, sizeof payload.lease_id);
-  payload.payload = inf_voucher_sign (voucher, self->context->keypair);
-  self->unanswered = inf_lease_payload_encode (&payload, INF_KIND_LEASE_PAY);
-  self->signed_us = g_get_monotonic_time ();
+  self->must_resend = !inf_ledger_note_signed (self->context->ledger, self->voucher.lease_id,
+                                               self->voucher.cumulative_ucredits, &error);
+  if (error)
+    {
+      if (!inf_db_is_stuck ())
+        end (self, INF_ERROR_FAILED, error->message);
+      return;
+    }
+  memcpy (payload.lease_id, self->voucher.lease_id, sizeof payload.lease_id);
+  payload.payload = inf_voucher_sign (&self->voucher, self->context->keypair);
+  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_PAY);
   g_bytes_unref (payload.payload);
-  send_voucher (self);
-  return TRUE;
+  inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_PAY, request,
+                        PAY_TIMEOUT_MS, self->cancellable, on_paid, g_object_ref (self));
 }
 
 static gboolean
 on_timer (gpointer user_data)
 {
-  InfLeasePayer *self = user_data;
+  g_autoptr (InfLeasePayer) self = g_object_ref (user_data);
 
   self->timer = 0;
   if (self->must_resend)
@@ -188,7 +184,7 @@ wait_for_deadline (InfLeasePayer *self, gint64 now_us)
   gint64 deadline_us = inf_meter_client_get_deadline_us (self->meter);
 
   g_clear_handle_id (&self->timer, g_source_remove);
-  if (self->unanswered)
+  if (self->is_unanswered && !self->is_finished)
     deadline_us = MIN (deadline_us, now_us + SILENCE_TICK_US);
   if (deadline_us == G_MAXINT64)
     return;
@@ -202,23 +198,19 @@ poll_meter (InfLeasePayer *self)
   g_autoptr (InfLeasePayer) keep = g_object_ref (self);
   gint64 now_us = g_get_monotonic_time ();
   g_autofree char *reason = NULL;
-  g_autoptr (GError) error = NULL;
-  InfVoucher voucher;
 
   g_signal_emit (self, signals[SIGNAL_SPENT], 0,
                  inf_meter_client_get_spent_ucredits (self->meter, now_us));
   if (self->is_finished)
     return;
-  switch (inf_meter_client_poll (self->meter, now_us, &voucher))
+  switch (inf_meter_client_poll (self->meter, now_us, &self->voucher))
     {
     case INF_METER_CLIENT_WAIT:
       break;
     case INF_METER_CLIENT_PAY:
-      if (!pay (self, &voucher, &error))
-        {
-          end (self, INF_ERROR_FAILED, error->message);
-          return;
-        }
+      self->is_unanswered = TRUE;
+      self->signed_us = now_us;
+      send_voucher (self);
       break;
     case INF_METER_CLIENT_STOP_CREDITS:
       end (self, INF_ERROR_NO_CREDITS, "the credits set aside for the job are used up");
@@ -227,12 +219,6 @@ poll_meter (InfLeasePayer *self)
       /* The job's own clock ends the program; there is nothing more to pay. */
       return;
     case INF_METER_CLIENT_STOP_UNSERVED:
-      /* A voucher does not leave before the disk has it. */
-      if (inf_db_is_stuck ())
-        {
-          end (self, INF_ERROR_FAILED, "this machine's disk has no room to write down payments");
-          return;
-        }
       reason = g_strdup_printf ("%s no longer answers to payments", self->host_name);
       end (self, INF_ERROR_UNREACHABLE, reason);
       return;
@@ -289,7 +275,7 @@ inf_lease_payer_finish (InfLeasePayer *payer)
 gint64
 inf_lease_payer_get_silence_us (InfLeasePayer *payer)
 {
-  return payer->unanswered ? g_get_monotonic_time () - payer->signed_us : 0;
+  return payer->is_unanswered ? g_get_monotonic_time () - payer->signed_us : 0;
 }
 
 gboolean
