@@ -4,6 +4,7 @@
 #include "cli/inf-job-request.h"
 #include "cli/inf-job-watch.h"
 #include "cli/inf-list.h"
+#include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-json.h"
@@ -124,6 +125,25 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
   return g_steal_pointer (&spec);
 }
 
+/* An endless loop on a dear host would empty the account in seconds. */
+static gboolean
+agree_to_spend_all (GVariant *plan, GError **error)
+{
+  gint64 last_us;
+
+  if (!g_variant_lookup (plan, "credits-last-us", "x", &last_us))
+    return TRUE;
+  g_autofree char *last = inf_quantity_format_duration (last_us);
+  if (!opt.max_price || !inf_list_options.is_quiet)
+    inf_terminal_message ("Your credits last %s, which is less than the time limit.", last);
+  if (opt.max_price || inf_terminal_confirm ("Run it all the same?"))
+    return TRUE;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_CREDITS,
+                       "the job could use up all your credits; give a shorter --time-limit, or "
+                       "--max-price to accept that");
+  return FALSE;
+}
+
 /* Says what the job would cost; FALSE when it can't run now and is not to wait. */
 static gboolean
 check_plan (InfClient *client, GVariant *spec, GError **error)
@@ -144,7 +164,7 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
     }
   if (!inf_list_options.is_quiet)
     inf_terminal_message ("%s%s", possible ? "" : "Waits for hosts: ", text);
-  return TRUE;
+  return agree_to_spend_all (plan, error);
 }
 
 static InfJobWatchFlags

@@ -87,3 +87,20 @@ inf_terminal_message (const char *format, ...)
       fprintf (stderr, "%s\n", line);
     }
 }
+
+/**
+ * inf_terminal_confirm:
+ * @question: one to which no is the safe answer
+ *
+ * Returns: whether somebody is at the terminal, and said yes
+ */
+gboolean
+inf_terminal_confirm (const char *question)
+{
+  char answer[64];
+
+  if (!isatty (STDIN_FILENO) || !inf_terminal_is_messages ())
+    return FALSE;
+  g_printerr ("%s [y/N] ", question);
+  return read (STDIN_FILENO, answer, sizeof answer) > 0 && g_ascii_tolower (answer[0]) == 'y';
+}

@@ -559,6 +559,7 @@ fund (InfPlan *plan, const InfPlanRequest *request)
   plan->price_per_second_ucredits = cost_of_all (plan->hosts, 1000);
   plan->price_per_minute_ucredits = cost_of_all (plan->hosts, 60 * 1000);
   plan->worst_case_ucredits = cost_of_all (plan->hosts, limit_ms);
+  plan->is_underfunded = funded_ms < limit_ms;
   plan->funded_us = MIN ((gint64)funded_ms * 1000, MAX (request->time_limit_us, 0));
   for (guint i = 0; i < plan->hosts->len; i++)
     {

@@ -134,6 +134,7 @@ typedef struct
  * @price_per_minute_ucredits: of all hosts together
  * @worst_case_ucredits: what the job costs at most: all hosts for the whole time limit
  * @funded_us: how long the balance lasts, at most the time limit; the escrows are for this long
+ * @is_underfunded: whether that is less than the time limit
  * @code: why it is impossible: %INF_ERROR_NO_HOSTS or %INF_ERROR_NO_CREDITS; undefined otherwise
  * @reason: (nullable): why it is impossible and what would satisfy, in one line; %NULL: possible
  * @cause: (nullable): the same for programs, `a{sv}`: docs/causes.md
@@ -146,6 +147,7 @@ typedef struct
   guint64 price_per_minute_ucredits;
   guint64 worst_case_ucredits;
   gint64 funded_us;
+  gboolean is_underfunded;
   InfError code;
   char *reason;
   GVariant *cause;

@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/grid-checks.h"
 
 #include <string.h>
 
@@ -229,8 +229,10 @@ test_credits_run_out (void)
   g_autoptr (JsonNode) job = NULL;
   const gint64 grant = UCREDITS_PER_CREDIT;
 
+  grid_refused (grid, 125, "Your credits last 10", "oak", "run", program, "hang", NULL);
+  g_assert_cmpint (grid_credits (grid, "oak", "balance"), ==, grant);
   grid_refused (grid, 125, "the credits set aside for the job are used up", "oak", "run", "--name",
-                "poor", program, "hang", NULL);
+                "poor", "--max-price", "0.1", program, "hang", NULL);
   job = grid_job (grid, "oak", "poor-1");
   g_assert_cmpstr (grid_text (job, "state"), ==, "failed");
   g_assert_cmpint (get_step_us (job, "running") / 1000 * PRICE / 1000, <=, grant);
