@@ -131,6 +131,7 @@
                            of connected: alone (nobody else has joined yet), nobody-answers (all others are gone);
                            of disconnecting: finishing, stopping
            message s       of failed: what went wrong, for people; "" otherwise
+           removed b       of nobody-answers: members turn this node away as none of theirs
            since-unix x    when State and reason became what they are
            peers-found u   other members in contact     peers-known u   others remembered from before
            leases-left u   jobs-left u                  what disconnecting waits for -->

@@ -66,8 +66,20 @@ format_connection (GVariant *row)
     { "moved", " to another machine; “infinity identity unlock --reclaim” takes it back" },
     { "offline", "; “infinity connect” changes that" },
   };
-  const char *state = "";
+  g_autoptr (GVariant) detail
+      = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
+  const char *state = "", *reason = "";
+  gboolean is_removed = FALSE;
 
+  if (detail)
+    {
+      g_variant_lookup (detail, "reason", "&s", &reason);
+      g_variant_lookup (detail, "removed", "b", &is_removed);
+    }
+  if (is_removed)
+    return g_strdup ("removed from the grid; “infinity grid leave” forgets it");
+  if (g_str_equal (reason, "nobody-answers"))
+    return g_strdup ("no other member answers");
   g_variant_lookup (row, "connection", "&s", &state);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (g_str_equal (state, remedies[i].state))
@@ -109,6 +121,8 @@ collect_node (GVariantDict *row, InfClient *client, GError **error)
   insert (row, "name", inf_dbus_node1_get_name (node));
   insert (row, "id", inf_dbus_node1_get_peer_id (node));
   insert (row, "connection", inf_dbus_node1_get_state (node));
+  if (inf_dbus_node1_get_state_detail (node))
+    g_variant_dict_insert_value (row, "connection-detail", inf_dbus_node1_get_state_detail (node));
   insert (row, "grid", inf_dbus_node1_get_grid_name (node));
   insert (row, "grid-id", inf_dbus_node1_get_grid_id (node));
   insert (row, "version", inf_dbus_node1_get_version (node));

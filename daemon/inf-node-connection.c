@@ -118,6 +118,8 @@ inf_node_describe_state (InfNode *node)
 
   g_variant_dict_insert (&dict, "reason", "s", connection->reason);
   g_variant_dict_insert (&dict, "message", "s", connection->error ? connection->error : "");
+  g_variant_dict_insert (&dict, "removed", "b",
+                         node->session && inf_session_is_disowned (node->session));
   g_variant_dict_insert (&dict, "since-unix", "x", connection->since_unix_us);
   g_variant_dict_insert (&dict, "peers-found", "u", found);
   g_variant_dict_insert (&dict, "peers-known", "u", known);

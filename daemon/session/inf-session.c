@@ -15,6 +15,7 @@ struct _InfSession
 
   InfSessionParts parts;
   InfServiceStack *services;
+  gboolean is_disowned;
 };
 
 G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
@@ -57,6 +58,7 @@ inf_session_class_init (InfSessionClass *klass)
                                                NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
   signals[SIGNAL_PEER_GONE] = g_signal_new ("peer-gone", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                             NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
+  g_signal_new ("disowned", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
                                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
@@ -170,6 +172,8 @@ drop_links (gpointer links)
 static void
 on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
+  if (inf_gossip_count_others (gossip) > 0)
+    INF_SESSION (user_data)->is_disowned = FALSE;
   g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
 }
 
@@ -182,6 +186,44 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   g_signal_emit (self, signals[SIGNAL_PEER_GONE], 0, id);
 }
 
+static void
+on_last_peer_dialled (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfSession) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  inf_links_connect_finish (INF_LINKS (source), result, &error);
+  if (!g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+    return;
+  self->is_disowned = TRUE;
+  g_signal_emit_by_name (self, "disowned");
+}
+
+/* Gossip does not answer a member that was removed, so all seem to have died. A link tells. */
+static void
+ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, id);
+
+  if (!info || inf_gossip_count_others (gossip) > 0)
+    return;
+  g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
+  inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialled,
+                           g_object_ref (self));
+}
+
+/**
+ * inf_session_is_disowned:
+ * @session: a started session
+ *
+ * Returns: whether no member answers, and the last one turned this node away; `disowned` tells
+ */
+gboolean
+inf_session_is_disowned (InfSession *session)
+{
+  return session->is_disowned;
+}
+
 /* To gossip an outage of seconds is a death. Running jobs wait longer than that. */
 static void
 on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
@@ -190,6 +232,7 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
     g_signal_emit (user_data, signals[SIGNAL_PEER_GONE], 0, id);
   else
     on_peer_gone (gossip, id, user_data);
+  ask_whether_disowned (user_data, gossip, id);
 }
 
 static void

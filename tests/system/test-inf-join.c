@@ -328,6 +328,14 @@ takes_both_for_dead (gpointer data)
   return g_str_equal (oak, "dead") && g_str_equal (elm, "dead");
 }
 
+static gboolean
+says_removed (gpointer grid)
+{
+  g_autoptr (GridResult) status = grid_call (grid, "ash", "status", NULL);
+
+  return strstr (status->out, "removed from the grid") != NULL;
+}
+
 static void
 test_a_removed_member_is_cut_off (void)
 {
@@ -339,6 +347,7 @@ test_a_removed_member_is_cut_off (void)
   grid_refused (grid, 125, "does not take this node for a member of its grid", "ash", "run",
                 "--nodes", "3", "/bin/true", NULL);
   grid_poll (takes_both_for_dead, grid, GRID_TIMEOUT_MS, "ash gets no more word of the others");
+  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash says that it was removed");
 }
 
 static void
