@@ -20,11 +20,11 @@ start_nodes (void)
   g_autofree char *module = grid_built ("tests/system/grid-halt.so");
   g_autofree char *infinity = grid_built ("cli/infinity");
   g_autofree char *script = g_strdup_printf (
-      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' status", module,
-      infinity);
+      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' daemon start",
+      module, infinity);
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
-  grid_must (grid, "elm", "status", NULL);
+  grid_must (grid, "elm", "daemon", "start", NULL);
 }
 
 static gboolean
