@@ -125,7 +125,18 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
   memcpy (claim.lease_id, terms->lease_id, sizeof claim.lease_id);
   memcpy (claim.job_id, terms->job_id, sizeof claim.job_id);
   inf_peer_id_of_key (&terms->client, &claim.client);
-  return inf_ledger_record_earned (self->context->ledger, &claim, error);
+  if (!inf_ledger_record_earned (self->context->ledger, &claim, error))
+    return FALSE;
+  self->has_claim = TRUE;
+  return TRUE;
+}
+
+/* Before the program starts. A client pays for a voucher that was still on its way when this node
+ * died, and only a lease that the ledger knows can be settled after a restart. */
+gboolean
+inf_host_lease_open_claim (InfHostLease *lease, GError **error)
+{
+  return record (lease, FALSE, error);
 }
 
 /**
@@ -208,8 +219,7 @@ accept_settlement (InfHostLease *self, GBytes *bytes, GError **error)
   if (terms->price_ucredits == 0)
     return TRUE;
   /* The client may have paid for vouchers that were lost on their way. */
-  if (!inf_meter_host_is_started (self->meter)
-      && (settlement.amount_ucredits == 0 || !record (self, TRUE, error)))
+  if (!self->has_claim && (settlement.amount_ucredits == 0 || !record (self, TRUE, error)))
     return settlement.amount_ucredits == 0;
   return inf_ledger_close_earned (self->context->ledger, terms->lease_id,
                                   settlement.amount_ucredits, bytes, g_get_real_time (), error);

@@ -22,6 +22,7 @@ struct _InfHostLease
 
   InfMeterHost *meter;
   GBytes *last_voucher;
+  gboolean has_claim; /* in the ledger */
   gint64 grace_end_us;
   guint grace_timer; /* while the owner wants the machine back, and the program may still write */
   guint timer;       /* for the meter's deadline, the first payment, or the lease's expiry */
@@ -59,6 +60,7 @@ void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format
 
 /* inf-host-lease-money.c */
 void inf_host_lease_note_movement (InfHostLease *lease);
+gboolean inf_host_lease_open_claim (InfHostLease *lease, GError **error);
 void inf_host_lease_arm_timer (InfHostLease *lease);
 GBytes *inf_host_lease_make_bill (InfHostLease *lease);
 

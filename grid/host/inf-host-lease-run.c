@@ -331,7 +331,7 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  if (!start_daemon (lease, argv, incoming, &error))
+  if (!inf_host_lease_open_claim (lease, &error) || !start_daemon (lease, argv, incoming, &error))
     {
       inf_link_incoming_reject (incoming, error);
       return;
