@@ -1,6 +1,7 @@
 #include "grid/mpi/inf-daemon-command.h"
 
 #include "common/inf-error.h"
+#include "grid/mpi/inf-lone-command.h"
 
 #include <string.h>
 
@@ -32,5 +33,6 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
   read_by ("4.1.4", line);
   read_by ("5.0.7", line);
+  g_strfreev (inf_lone_command_read (line, NULL));
   return 0;
 }

@@ -7,6 +7,7 @@ struct _InfLinkChannel
   const InfLinkChannelEnd *funcs;
   gpointer end;
   gboolean is_closed;
+  int exit_status;
 };
 
 G_DEFINE_FINAL_TYPE (InfLinkChannel, inf_link_channel, G_TYPE_OBJECT)
@@ -65,6 +66,7 @@ inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status)
   if (channel->is_closed)
     return;
   channel->is_closed = TRUE;
+  channel->exit_status = exit_status;
   g_signal_emit (channel, signals[CLOSED], 0, exit_status);
   g_object_unref (channel);
 }
@@ -80,6 +82,18 @@ void
 inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice)
 {
   channel->funcs->attach (channel->end, splice);
+}
+
+/**
+ * inf_link_channel_get_exit_status:
+ * @channel: a closed channel
+ *
+ * Returns: what `closed` said. A short program can end before its opener has the channel
+ */
+int
+inf_link_channel_get_exit_status (InfLinkChannel *channel)
+{
+  return channel->exit_status;
 }
 
 /**

@@ -23,6 +23,7 @@ G_DECLARE_FINAL_TYPE (InfLinkChannel, inf_link_channel, INF, LINK_CHANNEL, GObje
 void inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice);
 /* Serving side: sends what is still to be read of in_fd and err_fd, then the status, then closes.
  */
+int inf_link_channel_get_exit_status (InfLinkChannel *channel);
 void inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status);
 void inf_link_channel_close (InfLinkChannel *channel);
 gboolean inf_link_channel_is_closed (InfLinkChannel *channel);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/mpi/inf-daemon-command.h"
+#include "grid/mpi/inf-lone-command.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>
@@ -323,6 +324,8 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
   else if (lease->channels->len >= MAX_DAEMONS)
     g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED, "%u commands run under the lease already",
                  MAX_DAEMONS);
+  else if (g_str_has_prefix (command_line, INF_LONE_COMMAND_PREFIX))
+    argv = inf_lone_command_read (command_line + strlen (INF_LONE_COMMAND_PREFIX), &error);
   else
     argv = inf_daemon_command_read (inf_open_mpi_find (lease->open_mpi_version), command_line,
                                     &error);

@@ -10,6 +10,7 @@
 #define MAX_SEGMENTS 64
 #define MAX_ENTRIES 512
 #define MAX_STRING_BYTES 4096
+#define MAX_TABLE_BYTES (1 << 20)
 #define MAX_NAME_BYTES 100
 
 /* Returns: how many items were there */
@@ -48,17 +49,43 @@ leads_into_sandbox (const char *search_path)
   return FALSE;
 }
 
+/* The names of all imports are among the strings. One that only looks alike costs time, no more. */
+static gboolean
+is_self_contained (const InfExecutable *self, int fd, guint64 strings, guint64 size_bytes)
+{
+  static const char *const plain[]
+      = { "libc.so.6", "libm.so.6", "libstdc++.so.6", "libgcc_s.so.1", NULL };
+  static const char *const ways_out[]
+      = { "/",      "MPI",   "dlopen",  "dlmopen", "exec",  "spawn",
+          "system", "popen", "wordexp", "fork",    "clone", "syscall" };
+
+  if (self->libraries->len == 0 || size_bytes == 0 || size_bytes > MAX_TABLE_BYTES)
+    return FALSE;
+  for (guint i = 0; i < self->libraries->len; i++)
+    if (!g_strv_contains (plain, self->libraries->pdata[i]))
+      return FALSE;
+  g_autofree char *text = g_malloc (size_bytes);
+  if (read_items (fd, strings, text, size_bytes, 1) != 1)
+    return FALSE;
+  for (guint i = 0; i < G_N_ELEMENTS (ways_out); i++)
+    if (memmem (text, size_bytes, ways_out[i], strlen (ways_out[i])))
+      return FALSE;
+  return TRUE;
+}
+
 static void
 read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *segments,
               gsize n_segments)
 {
   Elf64_Dyn entries[MAX_ENTRIES];
   gsize n_entries = read_items (fd, offset, entries, sizeof *entries, MAX_ENTRIES);
-  guint64 address = 0, strings = 0;
+  guint64 address = 0, strings = 0, strings_bytes = 0;
 
   for (gsize i = 0; i < n_entries && entries[i].d_tag != DT_NULL; i++)
     if (entries[i].d_tag == DT_STRTAB)
       address = entries[i].d_un.d_ptr;
+    else if (entries[i].d_tag == DT_STRSZ)
+      strings_bytes = entries[i].d_un.d_val;
   for (gsize i = 0; i < n_segments; i++)
     if (segments[i].p_type == PT_LOAD && address - segments[i].p_vaddr < segments[i].p_filesz)
       strings = segments[i].p_offset + (address - segments[i].p_vaddr);
@@ -76,6 +103,7 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
       else if (inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
+  self->is_self_contained = is_self_contained (self, fd, strings, strings_bytes);
 }
 
 /**

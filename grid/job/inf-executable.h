@@ -9,6 +9,8 @@ G_BEGIN_DECLS
  * @machine: the processor that it is for, as ELF numbers them
  * @libraries: (element-type utf8): the shared libraries that it names, those with plain names
  * @has_own_path: whether it looks for them in places of its own that a job can have
+ * @is_self_contained: whether it has no way to MPI: it uses the C library alone, and nothing there
+ *   that loads code or starts processes
  *
  * What a program's file tells of what it needs.
  */
@@ -17,6 +19,7 @@ typedef struct
   guint machine;
   GPtrArray *libraries;
   gboolean has_own_path;
+  gboolean is_self_contained;
 } InfExecutable;
 
 InfExecutable *inf_executable_read (int fd);

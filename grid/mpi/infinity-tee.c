@@ -3,7 +3,10 @@
  * Becomes PROGRAM, whose output goes on to where it went, and a copy of it into LOG, a FIFO that
  * the host's infinityd reads. The copying is done by a process that is no child of PROGRAM's: to
  * the daemon, and to PROGRAM itself, nothing is different. Where LOG can't be had, there is no
- * copy. */
+ * copy.
+ *
+ * infinity-tee --alone LOG NAME=VALUE… /PROGRAM ARGUMENT…: where there is no such daemon, this is
+ * PROGRAM's parent, and ends with its status as a shell would. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +14,7 @@
 #include <pty.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <termios.h>
@@ -62,6 +66,8 @@ write_log (int log, const char *data, size_t size, unsigned long *n_left_out)
 {
   char text[64];
 
+  if (log < 0)
+    return;
   if (*n_left_out > 0)
     {
       int length = snprintf (text, sizeof text, "\n[%lu bytes were left out]\n", *n_left_out);
@@ -187,6 +193,50 @@ begin_copying (const char *path)
   close (log);
 }
 
+static int
+become (char **argv)
+{
+  execvp (argv[0], argv);
+  fprintf (stderr, "%s: %s\n", argv[0], strerror (errno));
+  return EXIT_NOT_RUN;
+}
+
+/* As under Open MPI's daemon, standard output is a terminal, to which programs print lines at once.
+ */
+static int
+run_alone (const char *log_path, char **words)
+{
+  struct termios raw = { 0 };
+  int out[2], err[2], status;
+  pid_t pid;
+
+  for (; words[1] && words[0][0] != '/'; words++)
+    putenv (words[0]);
+  cfmakeraw (&raw);
+  if ((openpty (&out[0], &out[1], NULL, &raw, NULL) != 0 && pipe (out) != 0) || pipe (err) != 0
+      || (pid = fork ()) < 0)
+    {
+      perror ("infinity-tee");
+      return EXIT_NOT_RUN;
+    }
+  if (pid == 0)
+    {
+      dup2 (out[1], STDOUT_FILENO);
+      dup2 (err[1], STDERR_FILENO);
+      closefrom (STDERR_FILENO + 1);
+      _exit (become (words));
+    }
+  close (out[1]);
+  close (err[1]);
+  signal (SIGPIPE, SIG_IGN);
+  /* The originals stay open: their end would be taken for the program's. */
+  Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
+  copy (streams, open (log_path, O_WRONLY | O_NONBLOCK));
+  if (waitpid (pid, &status, 0) != pid)
+    return EXIT_NOT_RUN;
+  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -195,8 +245,8 @@ main (int argc, char **argv)
       fprintf (stderr, "usage: infinity-tee LOG PROGRAM [ARGUMENT…]\n");
       return EXIT_NOT_RUN;
     }
+  if (argc > 3 && strcmp (argv[1], "--alone") == 0)
+    return run_alone (argv[2], argv + 3);
   begin_copying (argv[1]);
-  execvp (argv[2], argv + 2);
-  fprintf (stderr, "%s: %s\n", argv[2], strerror (errno));
-  return EXIT_NOT_RUN;
+  return become (argv + 2);
 }

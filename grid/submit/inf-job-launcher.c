@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-lone-command.h"
 #include "grid/mpi/inf-mpiexec-output.h"
 
 #include <errno.h>
@@ -207,7 +208,7 @@ find_on_hosts (const InfJobSpec *spec, const char *program)
 }
 
 static char **
-launch_argv (InfJobLauncher *self, GError **error)
+launch_argv (InfJobLauncher *self, gboolean is_alone, GError **error)
 {
   InfJobSpec *spec = inf_job_get_spec (self->job);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -241,7 +242,8 @@ launch_argv (InfJobLauncher *self, GError **error)
     .n_further = spec->commands->len,
     .mpi = self->mpi,
   };
-  return inf_launch_argv (&launch, error);
+  char **lone = is_alone ? inf_lone_command_write (&launch) : NULL;
+  return lone ? lone : inf_launch_argv (&launch, error);
 }
 
 /* The run is over when mpiexec has ended and everything it printed was read: the pipe's other end
@@ -338,17 +340,19 @@ open_output (int *ret_write_fd, GError **error)
  * inf_job_launcher_run_async:
  * @launcher: a prepared launcher
  * @stdin_fd: (transfer full): what rank 0 reads as its standard input; -1 for nothing
+ * @is_alone: whether the job is one process that can do without mpiexec
  * @cancellable: (nullable): gives up waiting; inf_job_launcher_stop_async() ends the program
  * @callback: when mpiexec has ended and its output was read
  * @user_data: for @callback
  */
 void
-inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
-                            GAsyncReadyCallback callback, gpointer user_data)
+inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, gboolean is_alone,
+                            GCancellable *cancellable, GAsyncReadyCallback callback,
+                            gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (launcher, cancellable, callback, user_data);
   GError *error = NULL;
-  g_auto (GStrv) argv = launch_argv (launcher, &error);
+  g_auto (GStrv) argv = launch_argv (launcher, is_alone, &error);
   int fds[3] = { stdin_fd, -1, -1 };
   g_autoptr (GInputStream) output = argv ? open_output (&fds[1], &error) : NULL;
 

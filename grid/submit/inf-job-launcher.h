@@ -33,8 +33,9 @@ void inf_job_launcher_prepare_async (InfJobLauncher *launcher, InfAgentFunc agen
 gboolean inf_job_launcher_prepare_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                           GError **error);
 
-void inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
-                                 GAsyncReadyCallback callback, gpointer user_data);
+void inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, gboolean is_alone,
+                                 GCancellable *cancellable, GAsyncReadyCallback callback,
+                                 gpointer user_data);
 gboolean inf_job_launcher_run_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                       int *ret_wait_status, GError **error);
 

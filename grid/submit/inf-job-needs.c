@@ -9,6 +9,21 @@
 /* What the files of a job's own programs tell before anything is leased. Where they leave a doubt,
  * the job runs, and the loader has the last word. */
 
+typedef struct
+{
+  GStrvBuilder *libraries;
+  gboolean needs_mpi;
+} Needs;
+
+static void
+needs_free (Needs *needs)
+{
+  g_strv_builder_unref (needs->libraries);
+  g_free (needs);
+}
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Needs, needs_free)
+
 static InfExecutable *
 read_executable (const char *path)
 {
@@ -29,13 +44,14 @@ is_of_mpich (const char *library)
 }
 
 static gboolean
-add_needs (const InfJobSpec *spec, const char *path, GStrvBuilder *libraries, GError **error)
+add_needs (const InfJobSpec *spec, const char *path, Needs *needs, GError **error)
 {
   g_autoptr (InfExecutable) program = read_executable (path);
   g_autoptr (InfExecutable) native = program ? read_executable ("/proc/self/exe") : NULL;
   gboolean steers_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
                            || g_environ_getenv (spec->env, "LD_PRELOAD");
 
+  needs->needs_mpi |= !program || !program->is_self_contained || steers_loader;
   if (native && native->machine != program->machine)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
@@ -51,7 +67,7 @@ add_needs (const InfJobSpec *spec, const char *path, GStrvBuilder *libraries, GE
           return FALSE;
         }
       if (!program->has_own_path)
-        g_strv_builder_add (libraries, program->libraries->pdata[i]);
+        g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }
   return TRUE;
 }
@@ -60,15 +76,15 @@ static void
 find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   const InfJobSpec *spec = task_data;
-  g_autoptr (GStrvBuilder) libraries = g_strv_builder_new ();
+  g_autoptr (Needs) needs = g_new0 (Needs, 1);
   GError *error = NULL;
-  gboolean is_fit = add_needs (spec, spec->program, libraries, &error);
 
+  needs->libraries = g_strv_builder_new ();
+  gboolean is_fit = add_needs (spec, spec->program, needs, &error);
   for (guint i = 0; is_fit && i < spec->commands->len; i++)
-    is_fit
-        = add_needs (spec, ((InfJobCommand *)spec->commands->pdata[i])->program, libraries, &error);
+    is_fit = add_needs (spec, ((InfJobCommand *)spec->commands->pdata[i])->program, needs, &error);
   if (is_fit)
-    g_task_return_pointer (task, g_strv_builder_end (libraries), (GDestroyNotify)g_strfreev);
+    g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
     g_task_return_error (task, error);
 }
@@ -91,12 +107,18 @@ inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpoint
 /**
  * inf_job_needs_find_finish:
  * @result: what the callback was given
+ * @ret_needs_mpi: (out): whether a program may use MPI
  * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
  *
  * Returns: (transfer full) (nullable): the shared libraries that hosts must have
  */
 char **
-inf_job_needs_find_finish (GAsyncResult *result, GError **error)
+inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error)
 {
-  return g_task_propagate_pointer (G_TASK (result), error);
+  g_autoptr (Needs) needs = g_task_propagate_pointer (G_TASK (result), error);
+
+  if (!needs)
+    return NULL;
+  *ret_needs_mpi = needs->needs_mpi;
+  return g_strv_builder_end (needs->libraries);
 }

@@ -7,6 +7,6 @@
 G_BEGIN_DECLS
 
 void inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpointer user_data);
-char **inf_job_needs_find_finish (GAsyncResult *result, GError **error);
+char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error);
 
 G_END_DECLS

@@ -278,7 +278,7 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
   InfJobRunner *self = answer->runner;
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autoptr (GError) error = NULL;
-  g_auto (GStrv) libraries = inf_job_needs_find_finish (result, &error);
+  g_auto (GStrv) libraries = inf_job_needs_find_finish (result, &self->needs_mpi, &error);
 
   if (answer->round == inf_job_get_round (self->job)
       && inf_job_get_state (self->job) == INF_JOB_LEASING)

@@ -61,6 +61,7 @@ struct _InfJobRunner
   GPtrArray *participants; /* of InfLeaseParticipant, the launcher's first */
   InfJobLauncher *launcher;
   InfJobSeat *seat;
+  gboolean needs_mpi;
   gboolean launcher_is_ready;
   gboolean launch_is_wanted;
   gboolean program_is_running;

@@ -146,7 +146,7 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_signal_connect (daemon->channel, "closed", G_CALLBACK (on_daemon_closed), daemon);
   if (inf_link_channel_is_closed (daemon->channel))
-    on_daemon_closed (daemon->channel, NO_EXIT_STATUS, daemon);
+    on_daemon_closed (daemon->channel, inf_link_channel_get_exit_status (daemon->channel), daemon);
   else if (daemon->agent_is_gone)
     inf_link_channel_close (daemon->channel);
   else if (daemon->round == inf_job_get_round (self->job)
@@ -420,6 +420,17 @@ open_stdin (InfJobRunner *self, int *ret_fd, GError **error)
   return FALSE;
 }
 
+static gboolean
+can_run_alone (InfJobRunner *self)
+{
+  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &host->peer_id);
+
+  return !self->needs_mpi && inf_job_spec_count_ranks (inf_job_get_spec (self->job)) == 1
+         && inf_job_get_hosts (self->job)->len == 1 && info
+         && info->protocols.newest[INF_PROTOCOL_JOBS] >= 3;
+}
+
 static void
 run_program (InfJobRunner *self)
 {
@@ -435,7 +446,8 @@ run_program (InfJobRunner *self)
   if (self->log)
     inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
   self->program_is_running = TRUE;
-  inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
+  inf_job_launcher_run_async (self->launcher, stdin_fd, can_run_alone (self), NULL,
+                              on_program_ended,
                               inf_job_answer_new (self, inf_job_get_round (self->job), NULL));
 }
 

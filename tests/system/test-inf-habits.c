@@ -35,6 +35,21 @@ write_script (const char *name, const char *lines)
   assert_prints (chmod, "");
 }
 
+/* env can start programs, and printenv can't. */
+static void
+test_without_mpiexec (void)
+{
+  assert_prints ("infinity run -q /usr/bin/env | grep -c ^PMIX_RANK", "1\n");
+  assert_prints (
+      "infinity run -q --env \"A=b 'c\" /usr/bin/printenv A PMIX_RANK OMPI_COMM_WORLD_RANK",
+      "b 'c\n0\n*exit status 1*");
+  assert_prints ("infinity run -q -- /usr/bin/printf '%s|' '' '#' : '$x'", "|#|:|$x|");
+  assert_prints ("yes 2>&- | infinity run -q /usr/bin/head -1; echo $?", "y\n0\n");
+  assert_prints ("head -c 3M /dev/urandom >bytes; infinity run -q /bin/cat <bytes | cmp - bytes",
+                 "");
+  assert_prints ("infinity run -t 1s /bin/sleep 60; echo $?", "*time limit*124\n");
+}
+
 static void
 test_ranks_and_hosts (void)
 {
@@ -184,6 +199,7 @@ add_tests (void)
   for (guint i = 2; i <= grid->n_members; i++)
     grid_set (grid, grid_host (grid, i), "--slots", "2", "slots-total", 2);
   g_test_add_func ("/habits/ranks-and-hosts", test_ranks_and_hosts);
+  g_test_add_func ("/habits/without-mpiexec", test_without_mpiexec);
   g_test_add_func ("/habits/several-programs", test_several_programs);
   g_test_add_func ("/habits/spawn", test_free_slots_are_for_spawning);
   g_test_add_func ("/habits/what-a-rank-finds", test_what_a_rank_finds);
