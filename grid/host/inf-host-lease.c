@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 
 #include <string.h>
+#include <sys/statvfs.h>
 
 /* One lease on the host, from its signing to its end:
  *
@@ -424,6 +425,13 @@ on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call)
 {
+  struct statvfs disk;
+
+  /* A program that could not write has not failed of itself: another host may do better. */
+  if (lease->dir && !lease->end_reason
+      && statvfs (inf_lease_dir_get_job_path (lease->dir), &disk) == 0 && disk.f_blocks > 0
+      && disk.f_bavail == 0)
+    lease->end_reason = g_strdup ("its disk is full");
   inf_host_lease_end_async (lease, NULL, on_stopped_for_call, call);
 }
 

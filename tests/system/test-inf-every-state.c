@@ -196,7 +196,7 @@ static const struct
   { "host-disconnected", disconnect_host, TRUE },
   { "both-killed", kill_both, TRUE },
   { "submitter-full", fill_submitters_disk, TRUE, "staging running collecting keeping" },
-  { "host-full", fill_hosts_disk, TRUE, "staging running collecting keeping" },
+  { "host-full", fill_hosts_disk, TRUE, "staging launching running collecting keeping" },
 };
 
 static void
