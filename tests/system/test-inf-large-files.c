@@ -185,10 +185,14 @@ test_submitter_without_room (void)
                                    "mkdir $INFINITY_HOME/objects/tmp",
                                    NULL),
                    ==, 0);
+  grid_refused (grid, 125, "no room for", "oak", "run", payload, "output", "40", NULL);
   job = grid_submit (grid, "oak", payload, "output", "40", NULL);
-  g_assert_cmpint (await_end (grid, job), !=, 0);
-  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (shown, "reason"), "no room for"));
+  grid_await_text (grid, job, "progress-text", "no room for");
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "oak",
+                      "mount -t tmpfs -o remount,size=200m none $INFINITY_HOME/objects", NULL),
+      ==, 0);
+  g_assert_cmpint (await_end (grid, job), ==, 0);
   grid_await_clean (grid);
 }
 
