@@ -11,6 +11,10 @@
 /* What a job's driver does with its hosts until the program has ended: plan, lease, stage, check,
  * pay. */
 
+/* Inputs that find no room in the store are tried again, for less long than hosts wait. */
+#define STAGE_RETRY_MS 2000
+#define MAX_ROOM_WAIT_US (45 * G_TIME_SPAN_SECOND)
+
 /* Returns: (transfer full): of @host to @action */
 InfJobAnswer *
 inf_job_answer_for (InfJobRunner *self, const InfJobAction *action, const InfJobHost *host)
@@ -363,6 +367,23 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
                                   inf_job_answer_new (self, round, &host->peer_id));
 }
 
+static gboolean
+is_still_staging (const InfJobAnswer *answer)
+{
+  return answer->round == inf_job_get_round (answer->runner->job)
+         && inf_job_get_state (answer->runner->job) == INF_JOB_STAGING;
+}
+
+static void
+stage_again (gpointer user_data)
+{
+  InfJobAnswer *answer = user_data;
+
+  if (is_still_staging (answer) && !answer->runner->is_at_rest)
+    inf_job_runner_stage (answer->runner, &(InfJobAction){ .round = answer->round });
+  inf_job_answer_free (answer);
+}
+
 static void
 on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -371,8 +392,19 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfStagedFiles) staged = inf_job_stager_hash_finish (result, &error);
 
-  if (answer->round == inf_job_get_round (self->job)
-      && inf_job_get_state (self->job) == INF_JOB_STAGING)
+  if (is_still_staging (answer) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+      && inf_job_get_spec (self->job)->wait_for_hosts
+      && g_get_real_time () - inf_job_get_step (self->job, INF_JOB_STAGING)->began_unix_us
+             < MAX_ROOM_WAIT_US)
+    {
+      g_autofree char *text
+          = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
+
+      inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_HELD_UP, .text = text });
+      g_timeout_add_once (STAGE_RETRY_MS, stage_again, answer);
+      return;
+    }
+  if (is_still_staging (answer))
     {
       inf_job_runner_forget_hashing (self);
       GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -406,7 +438,8 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
                             INF_JOB_EVENT_STAGE_FAILED, error);
       return;
     }
-  runner->participants = list_participants (runner);
+  if (!runner->participants)
+    runner->participants = list_participants (runner);
   if (spec->kind == INF_PROGRAM_BUILTIN)
     path = inf_paths_helper (spec->program);
   else if (spec->kind == INF_PROGRAM_OWN)
