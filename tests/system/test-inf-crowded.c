@@ -180,7 +180,9 @@ test_hosts_that_can_not_reach_each_other (void)
   g_assert_true (inf_lab_block (grid->lab, "fir", "ash", NULL));
   grid_must (grid, "fir", "daemon", "stop", NULL);
   grid_must (grid, "fir", "daemon", "start", NULL);
-  grid_await_peers (grid);
+  grid_await_peer_state (grid, "oak", "fir", "alive");
+  grid_set_hosting (grid, "fir", TRUE);
+  grid_await_peer_state (grid, "fir", "ash", "alive");
   grid_must (grid, "oak", "run", "--nodes", "2", "--host", "ash,fir,yew", payload, "doze", "0",
              NULL);
   guint n_before = count_leases ();
