@@ -388,6 +388,11 @@ step (World *world)
       spoil (world);
       return;
     }
+  if (inf_job_get_state (world->job) == INF_JOB_QUEUED && chance (world, 90))
+    {
+      send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
+      return;
+    }
   for (guint i = 0; i < world->answers->len; i++)
     {
       const Answer *answer = world->answers->pdata[i];
