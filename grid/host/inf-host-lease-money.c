@@ -131,8 +131,9 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
   return TRUE;
 }
 
-/* Before the program starts. A client pays for a voucher that was still on its way when this node
- * died, and only a lease that the ledger knows can be settled after a restart. */
+/* At the check, whose answer waits for the disk. A client pays for a voucher that was still on its
+ * way when this node died, and only a lease that the ledger knows can be settled after a restart.
+ */
 gboolean
 inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 {

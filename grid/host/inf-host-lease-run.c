@@ -192,7 +192,7 @@ inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
       return;
     }
   g_autoptr (InfSandbox) sandbox = make_sandbox (lease);
-  if (find_participants (lease, &error))
+  if (find_participants (lease, &error) && inf_host_lease_open_claim (lease, &error))
     lease->seat
         = inf_job_net_join (lease->context->net, lease->prepare.job_id, lease->prepare.own_index,
                             lease->prepare.participants, sandbox, &error);
@@ -334,7 +334,7 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  if (!inf_host_lease_open_claim (lease, &error) || !start_daemon (lease, argv, incoming, &error))
+  if (!start_daemon (lease, argv, incoming, &error))
     {
       inf_link_incoming_reject (incoming, error);
       return;

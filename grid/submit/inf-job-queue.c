@@ -14,7 +14,7 @@
 
 #define DELIVER_TIMEOUT_MS 10000
 #define DELIVER_AGAIN_FIRST_S 2
-#define DELIVER_AGAIN_MOST_S 300
+#define DELIVER_AGAIN_MOST_S 30
 #define MAX_RESUMED 10000
 /* For programs to end, and short outputs to come home; what takes longer goes on another time. */
 #define STOP_PATIENCE_S 20
@@ -321,9 +321,11 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
                                            &error))
     {
       g_debug ("a settlement is still to be delivered: %s", error->message);
-      /* one that says no is not asked again before it comes back the next time */
+      /* one that says no is not asked again before it comes back the next time, unless its disk was
+       * full */
       if (inf_error_is_unreachable (error)
-          || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
+          || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)
+          || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
         deliver_later (delivery->jobs);
     }
   g_object_unref (delivery->jobs);
