@@ -6,6 +6,7 @@
 #define SEED 7848
 #define N_JOBS 80
 #define N_FAULTS 100
+#define N_RETRIES 10
 #define N_MACHINES 5
 /* These have a disk that can be filled, and that would not outlast a power cut. */
 #define N_SMALL_DISKS 2
@@ -106,7 +107,7 @@ submit_next (gpointer unused)
                                              n_jobs % 4, n_jobs);
   g_autoptr (GridResult) result
       = grid_call (grid, "oak", "submit", "-q", "--nodes", n_jobs % 3 ? "1" : "2", "--retries",
-                   "10", "--to", to, "/bin/sh", "-c", script, NULL);
+                   G_STRINGIFY (N_RETRIES), "--to", to, "/bin/sh", "-c", script, NULL);
 
   if (result->status != 0)
     return FALSE;
@@ -124,6 +125,9 @@ check_job (guint number, guint *n_retried)
 
   *n_retried += grid_number (job, "attempt") > 1;
   if (is_cancelled[number] && g_str_equal (grid_text (job, "state"), "cancelled"))
+    return grid_number (job, "spent");
+  /* Now and then a fault strikes every attempt. */
+  if (grid_number (job, "attempt") > N_RETRIES && g_str_equal (grid_text (job, "state"), "failed"))
     return grid_number (job, "spent");
   if (*grid_text (job, "unkept"))
     grid_must (grid, "oak", "job", "keep", jobs[number], NULL);
@@ -177,6 +181,13 @@ test_random_faults (void)
     spent += check_job (i, &n_retried);
   g_test_message ("%u jobs needed more than one attempt", n_retried);
   g_assert_cmpuint (n_retried, >, 0);
+  for (guint i = 1; i <= N_MACHINES; i++)
+    {
+      g_autoptr (JsonNode) account = grid_json (grid, grid_host (grid, i), "credits", NULL);
+      g_autofree char *text = json_to_string (account, FALSE);
+
+      g_test_message ("account of %s: %s", grid_host (grid, i), text);
+    }
   grid_await_clean (grid);
   g_assert_cmpint (grid_credits (grid, "oak", "paid"), ==, spent);
 }
