@@ -283,6 +283,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Memory:                   three quarters of the machine's\n"
                    "Credits per second:       0.002\n"
                    "Longest lease:            no limit\n"
+                   "Patience:                 1m00s\n"
                    "Installed programs:       none\n"
                    "Disk:                     no limit\n"
                    "Upload a second:          no limit\n"
