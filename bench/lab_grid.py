@@ -22,6 +22,13 @@ def run(command, text_input="", **options):
     return done.stdout
 
 
+def core_seconds(pid):
+    """What all threads of a process have used so far, the kernel's work for them included."""
+    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+        fields = file.read().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 def _leave(number, _):
     """By an exception, since Python would else end without leaving the block, and the lab would stay. Once:
     who ends a whole process group may ask more often."""
@@ -74,6 +81,18 @@ class Lab:
     def on(self, host, *command):
         return run(self.command(host, *command))
 
+    def find_pid(self, host, program):
+        """That of a program that runs in a host, as this machine numbers it."""
+        network = os.readlink(f"/proc/{self.pids[host]}/ns/net")
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            try:
+                with open(f"/proc/{pid}/comm", encoding="utf-8") as file:
+                    if file.read().strip() == program and os.readlink(f"/proc/{pid}/ns/net") == network:
+                        return int(pid)
+            except OSError:
+                pass  # ended meanwhile
+        sys.exit(f"no {program} runs on {host}")
+
     def enter(self, host, *namespaces):
         """What to put before a command so that it runs in the host with nothing in between; all of
         its namespaces, or those that are given as options of nsenter."""
@@ -93,15 +112,7 @@ class LabGrid(Lab):
 
     def daemon_pid(self, host):
         """infinityd's, as this machine numbers it."""
-        network = os.readlink(f"/proc/{self.pids[host]}/ns/net")
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                with open(f"/proc/{pid}/comm", encoding="utf-8") as file:
-                    if file.read().strip() == "infinityd" and os.readlink(f"/proc/{pid}/ns/net") == network:
-                        return int(pid)
-            except OSError:
-                pass  # ended meanwhile
-        sys.exit(f"no infinityd runs on {host}")
+        return self.find_pid(host, "infinityd")
 
     def _prepare(self):
         self.on(SUBMITTER, self.infinity, "grid", "create", "bench", "--node-name", SUBMITTER)

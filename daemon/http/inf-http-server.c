@@ -311,6 +311,9 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   give (server, message, BODY_S);
   soup_message_headers_append (response, "Cache-Control", "no-store");
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
+  /* libsoup closes without saying so (RFC 9112, 9.6), which some clients count as an error. */
+  if (soup_message_headers_header_contains (headers, "Connection", "close"))
+    soup_message_headers_append (response, "Connection", "close");
   if ((why = inf_http_access_refuse (server->key, &claims)) != NULL)
     {
       refuse (message, SOUP_STATUS_FORBIDDEN, "Denied", why);

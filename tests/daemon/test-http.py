@@ -13,16 +13,17 @@ import http.server
 import json
 import os
 import re
-import shutil
 import ssl
 import subprocess
 import sys
 import threading
 import time
+import unittest
 import urllib.parse
 
 from http_node import BIG_BYTES, TIMEOUT_S, Node, matches
 
+PROMTOOL = os.path.join(os.environ.get("INFINITY_TEST_ROOT", "build"), "checkers", "promtool")
 SAME = ((["peers"], "/api/peers"), (["jobs", "--all"], "/api/jobs"), (["results"], "/api/results"),
         (["credits"], "/api/credits"), (["credits", "history"], "/api/credits/history"))
 
@@ -180,8 +181,19 @@ def test_metrics(node):
     assert b"infinity_connected 1\n" in text and b'infinity_node_info{name="oak",grid="wood"' in text, text
     families = re.findall(rb"# HELP (\w+) [^\n]+\.\n# TYPE \1 (?:gauge|counter)\n(?:\1(?:{[^\n]*})? [-+.e\d]+\n)+", text)
     assert text.count(b"# HELP") == len(families) == len(set(families)) > 10, text
-    if shutil.which("promtool"):
-        subprocess.run(["promtool", "check", "metrics"], input=text, check=True, timeout=TIMEOUT_S)
+
+
+def test_prometheus_takes_the_metrics(node):
+    if not os.path.exists(PROMTOOL):
+        raise unittest.SkipTest("there is no promtool; tests/fetch-checkers.sh fetches it")
+
+    def check(text):
+        return subprocess.run([PROMTOOL, "check", "metrics"], input=text, capture_output=True, check=False, timeout=TIMEOUT_S)
+
+    text = node.get("/metrics")
+    done = check(text)
+    assert done.returncode == 0, done.stderr
+    assert check(text.replace(b" gauge\n", b" counter\n")).returncode != 0, "it takes anything"
 
 
 def test_gone_clients(node):
@@ -385,8 +397,8 @@ def test_guests_never_end(node):
 
 TESTS = (test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_node_token, test_resources, test_table, test_guests,
-         test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_gone_clients, test_endless_requests,
-         test_slow_and_many_clients, test_tls)
+         test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
+         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls)
 
 
 def main():
@@ -394,8 +406,12 @@ def main():
     try:
         print(f"1..{len(TESTS)}", flush=True)
         for number, test in enumerate(TESTS, 1):
-            test(node)
-            print(f"ok {number} {test.__name__.removeprefix('test_').replace('_', ' ')}", flush=True)
+            remark = ""
+            try:
+                test(node)
+            except unittest.SkipTest as reason:
+                remark = f" # SKIP {reason}"
+            print(f"ok {number} {test.__name__.removeprefix('test_').replace('_', ' ')}{remark}", flush=True)
     finally:
         node.end()
 

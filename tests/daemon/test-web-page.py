@@ -192,9 +192,9 @@ def test_looks(node, window):
             show(window, base, answers)
             assert window.run("return document.documentElement.scrollWidth <= window.innerWidth"), (state, look)
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
-    for part in window.command("Accessibility.getFullAXTree")["nodes"]:
-        if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading"):
-            assert part["name"]["value"], part
+        for part in window.command("Accessibility.getFullAXTree")["nodes"]:
+            if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading"):
+                assert part["name"]["value"], part
     complaints = window.read_complaints()
     assert not complaints, complaints
 

@@ -124,6 +124,28 @@ start_guest (Grid *grid, const char *host, const char *name)
   return process;
 }
 
+/* A notebook's way: a job goes in, and its result comes out. */
+static void
+run_a_job (Grid *grid)
+{
+  g_autofree char *address = ask_web (grid, "oak", "address"),
+                  *token = ask_web (grid, "oak", "token");
+  g_autofree char *script = g_strdup_printf (
+      "curl -sSf -H 'Authorization: Bearer %s' %s/api/jobs --json "
+      "'{\"program\": \"taskadd\", \"args\": [\"--generate\", \"100\"], \"name\": \"sum\"}'",
+      token, address);
+  g_autofree char *out = NULL;
+  Look done = { grid, "oak", "/api/jobs", "state", "done" };
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "fir", script, &out), ==, 0);
+  grid_poll (is_there, &done, GRID_TIMEOUT_MS, "the job is done");
+  g_autoptr (JsonNode) result = curl_json (grid, "oak", "/api/results/sum-1");
+  g_autofree char *sum = curl (grid, "oak", "/api/results/sum-1/output?name=sum.txt");
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, sum, -1);
+  g_assert_nonnull (grid_find (json_object_get_member (json_node_get_object (result), "outputs"),
+                               "sha256", hash));
+}
+
 static void
 test_nothing_but_curl (void)
 {
@@ -141,6 +163,10 @@ test_nothing_but_curl (void)
   /* what a node has, and one of it */
   g_autoptr (JsonNode) listed = curl_json (grid, "ash", "/api/node/resources");
   g_assert_nonnull (grid_find (listed, "sha256", numbers));
+  g_autofree char *own = g_strconcat ("/api/node/resources/", numbers, NULL);
+  g_autoptr (JsonNode) one = curl_json (grid, "ash", own);
+  g_assert_cmpstr (json_object_get_string_member (json_node_get_object (one), "name"), ==,
+                   "numbers");
 
   /* what only elm was told, asked of oak; and its bytes, of whoever has them */
   Look guests = { grid, "oak", "/api/supernode/search?file_name=weather", "guest", guest };
@@ -154,6 +180,8 @@ test_nothing_but_curl (void)
   g_autofree char *bytes = NULL;
   g_assert_cmpint (lab_fixture_sh (grid->lab, "fir", script, &bytes), ==, 0);
   g_assert_cmpstr (bytes, ==, "weather");
+
+  run_a_job (grid);
 
   /* who dies is gone, and all that they had */
   Look members = { grid, "oak", by_hash, "peer-name", "ash" };
