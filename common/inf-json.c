@@ -233,3 +233,64 @@ inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
   g_variant_dict_insert (&dict, is_text ? "value" : "value-base64", "s", text);
   return g_variant_dict_end (&dict);
 }
+
+/* Reading what others wrote */
+
+#define MAX_DEPTH 16
+
+/* json-glib calls itself for each level, and some of its versions for any number of them. */
+static gboolean
+is_flat (const char *text, gsize size_bytes)
+{
+  gboolean is_string = FALSE;
+  guint depth = 0;
+
+  for (gsize i = 0; i < size_bytes; i++)
+    if (is_string && text[i] == '\\')
+      i++;
+    else if (text[i] == '"')
+      is_string = !is_string;
+    else if (!is_string && (text[i] == '\'' || text[i] == '/' || text[i] == '#'))
+      return FALSE; /* its own strings and comments, behind which levels could hide */
+    else if (!is_string && (text[i] == '[' || text[i] == '{') && ++depth > MAX_DEPTH)
+      return FALSE;
+    else if (!is_string && (text[i] == ']' || text[i] == '}') && depth > 0)
+      depth--;
+  return TRUE;
+}
+
+/**
+ * inf_json_parse_object:
+ * @text: (array length=size_bytes): from anyone
+ * @size_bytes: its length
+ *
+ * Returns: (transfer full) (nullable): the JSON object that it is
+ */
+JsonObject *
+inf_json_parse_object (const char *text, gsize size_bytes)
+{
+  g_autoptr (JsonParser) parser = json_parser_new ();
+
+  if (size_bytes == 0 || !g_utf8_validate (text, (gssize)size_bytes, NULL)
+      || !is_flat (text, size_bytes)
+      || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL))
+    return NULL;
+  JsonNode *root = json_parser_get_root (parser);
+  return root && JSON_NODE_HOLDS_OBJECT (root) ? json_node_dup_object (root) : NULL;
+}
+
+/**
+ * inf_json_dup_text:
+ * @node: (nullable): from anyone
+ * @max_chars: where it is cut
+ *
+ * Returns: (transfer full) (nullable): valid UTF-8; %NULL unless @node is a string
+ */
+char *
+inf_json_dup_text (JsonNode *node, guint max_chars)
+{
+  if (!node || json_node_get_value_type (node) != G_TYPE_STRING)
+    return NULL;
+  g_autofree char *text = g_utf8_make_valid (json_node_get_string (node), -1);
+  return g_utf8_substring (text, 0, MIN (g_utf8_strlen (text, -1), max_chars));
+}

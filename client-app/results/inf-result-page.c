@@ -1,10 +1,10 @@
 #include "client-app/results/inf-result-page.h"
 
 #include "client-app/files/inf-file-words.h"
+#include "client-app/reports/inf-output-view.h"
 #include "client-app/results/inf-output-row.h"
 #include "client-app/results/inf-result-save.h"
 #include "common/inf-error.h"
-#include "widgets/preview/inf-preview.h"
 
 #include <glib/gi18n.h>
 
@@ -34,7 +34,7 @@ struct _InfResultPage
   GtkProgressBar *bar;
   GtkListView *outputs;
   GtkWidget *files;
-  InfPreview *preview;
+  InfOutputView *preview;
 };
 
 G_DEFINE_FINAL_TYPE (InfResultPage, inf_result_page, ADW_TYPE_BIN)
@@ -338,10 +338,26 @@ on_selected (GtkSingleSelection *selection, GParamSpec *pspec, gpointer user_dat
   InfOutputItem *output = gtk_single_selection_get_selected_item (selection);
 
   if (output)
-    inf_preview_show_file (self->preview, inf_result_item_get_directory (self->item),
-                           inf_output_item_get_name (output));
+    inf_output_view_show_file (self->preview, inf_result_item_get_directory (self->item),
+                               inf_output_item_get_name (output));
   else
-    inf_preview_clear (self->preview);
+    inf_output_view_clear (self->preview);
+}
+
+/* A task's report says most about its result. */
+static void
+select_report (GtkSingleSelection *selection)
+{
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (selection)); i++)
+    {
+      g_autoptr (InfOutputItem) output = g_list_model_get_item (G_LIST_MODEL (selection), i);
+
+      if (inf_output_view_is_report (inf_output_item_get_name (output)))
+        {
+          gtk_single_selection_set_selected (selection, i);
+          return;
+        }
+    }
 }
 
 static void
@@ -391,7 +407,7 @@ inf_result_page_class_init (InfResultPageClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_result_page_dispose;
-  g_type_ensure (INF_TYPE_PREVIEW);
+  g_type_ensure (INF_TYPE_OUTPUT_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-result-page.ui");
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, toasts);
@@ -447,6 +463,7 @@ inf_result_page_show (InfResultPage *self, InfResultItem *item)
   self->item = g_object_ref (item);
   g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
   selection = gtk_single_selection_new (g_object_ref (inf_result_item_get_outputs (item)));
+  select_report (selection);
   g_signal_connect (selection, "notify::selected-item", G_CALLBACK (on_selected), self);
   gtk_list_view_set_model (self->outputs, GTK_SELECTION_MODEL (selection));
   on_selected (selection, NULL, self);

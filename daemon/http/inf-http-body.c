@@ -1,29 +1,9 @@
 #include "daemon/http/inf-http-body.h"
 
 #include "common/inf-error.h"
+#include "common/inf-json.h"
 #include "discovery/registry/inf-resource.h"
 #include "grid/job/inf-job-spec.h"
-
-#define MAX_DEPTH 16
-
-/* json-glib calls itself for each level, and some of its versions for any number of them. */
-static gboolean
-is_flat (const char *text, gsize size_bytes)
-{
-  gboolean is_string = FALSE;
-  guint depth = 0;
-
-  for (gsize i = 0; i < size_bytes; i++)
-    if (is_string && text[i] == '\\')
-      i++;
-    else if (text[i] == '"')
-      is_string = !is_string;
-    else if (!is_string && (text[i] == '[' || text[i] == '{') && ++depth > MAX_DEPTH)
-      return FALSE;
-    else if (!is_string && (text[i] == ']' || text[i] == '}') && depth > 0)
-      depth--;
-  return TRUE;
-}
 
 /**
  * inf_http_body_parse:
@@ -35,19 +15,13 @@ is_flat (const char *text, gsize size_bytes)
 JsonObject *
 inf_http_body_parse (GBytes *body, GError **error)
 {
-  g_autoptr (JsonParser) parser = json_parser_new ();
   gsize size_bytes;
   const char *text = g_bytes_get_data (body, &size_bytes);
-  JsonNode *root;
+  JsonObject *object = size_bytes ? inf_json_parse_object (text, size_bytes) : json_object_new ();
 
-  if (size_bytes == 0)
-    return json_object_new ();
-  if (g_utf8_validate (text, (gssize)size_bytes, NULL) && is_flat (text, size_bytes)
-      && json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL)
-      && (root = json_parser_get_root (parser)) && JSON_NODE_HOLDS_OBJECT (root))
-    return json_object_ref (json_node_get_object (root));
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the body is no JSON object");
-  return NULL;
+  if (!object)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the body is no JSON object");
+  return object;
 }
 
 /**

@@ -1,7 +1,7 @@
 # without a display
 foreach name : ['inf-cause-words', 'inf-credit-words', 'inf-file-words', 'inf-job-facts',
                 'inf-job-words', 'inf-plan-words', 'inf-program-offers', 'inf-result-words',
-                'inf-size-text', 'inf-spending', 'inf-submission']
+                'inf-size-text', 'inf-spending', 'inf-submission', 'inf-task-reports']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: client_dep),
     suite: 'unit', protocol: 'tap', env: test_env)

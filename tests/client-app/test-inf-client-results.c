@@ -165,6 +165,66 @@ test_a_result_is_checked_and_previewed (InfClientFixture *fixture, gconstpointer
 }
 
 static void
+show_report (InfClientFixture *fixture, const char *program, const char *file, const GString *text)
+{
+  g_autofree char *outputs = g_strdup_printf (
+      "[('a.txt', @t 1, 'aa', 'oak'), ('%s', @t %zu, 'bb', 'oak')]", file, text->len);
+
+  inf_client_scenario_ready (fixture->node);
+  write_file (fixture, file, text->str, -1);
+  inf_desktop_node_answer (
+      fixture->node, "Results1.List",
+      g_variant_new_parsed ("([%@a{sv}],)",
+                            make_result (fixture, "report-1", program, 300, TRUE, outputs)));
+  inf_client_fixture_open (fixture, "results");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "report-1"));
+  show (fixture, "report-1");
+}
+
+static void
+test_pings_are_a_matrix (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) text
+      = g_string_new ("{'hosts': ['oak', 'elm', 'ash'], 'sizes_bytes': [1, 1048576], 'pairs': [\n"
+                      "{'ranks': [0, 1], 'round_trip_s': [0.0002, 0.02]},\n"
+                      "{'ranks': [0, 2], 'round_trip_s': [0.0005, 0.025]},\n"
+                      "{'ranks': [1, 2], 'round_trip_s': [0.012, 0.5]}]}\n");
+
+  g_strdelimit (text->str, "'", '"');
+  show_report (fixture, "taskping", "ping.json", text);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "4.0 MiB/s"));
+  g_assert_true (gtk_widget_has_css_class (
+      inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, "12 ms"), "very-slow"));
+  inf_client_fixture_shoot (fixture, "result-ping");
+  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_CHECK_BUTTON, NULL));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sizes_bytes"));
+}
+
+static void
+test_requests_are_a_plot_and_failures_a_table (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < 3000; i++)
+    {
+      guint time_ms = 5 * i + i * i / 300;
+      g_string_append_printf (text,
+                              "{\"url\": \"https://example.org/page/%u\", %s, \"time\": "
+                              "\"2026-01-01T00:00:%02u.%03uZ\", \"host\": \"elm\"}\n",
+                              i,
+                              i % 500    ? "\"status\": 200"
+                              : i % 1000 ? "\"status\": 404"
+                                         : "\"error\": \"Connection reset by peer\"",
+                              time_ms / 1000, time_ms % 1000);
+    }
+  show_report (fixture, "taskfetch", "fetch.jsonl", text);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "HTTP 404"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Failed: 6 of 3000"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Requests a second, over 44 seconds"));
+  inf_client_fixture_shoot (fixture, "result-fetch");
+}
+
+static void
 test_checking_shows_and_is_done_again (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
@@ -401,6 +461,8 @@ main (int argc, char **argv)
   ADD ("while-they-load", test_while_they_load);
   ADD ("a-problem-is-told-and-tried-again", test_a_problem_is_told_and_tried_again);
   ADD ("a-result-is-checked-and-previewed", test_a_result_is_checked_and_previewed);
+  ADD ("pings-are-a-matrix", test_pings_are_a_matrix);
+  ADD ("requests-are-a-plot", test_requests_are_a_plot_and_failures_a_table);
   ADD ("checking-shows-and-is-done-again", test_checking_shows_and_is_done_again);
   ADD ("a-result-without-files", test_a_result_without_files);
   ADD ("an-incomplete-result-says-so", test_an_incomplete_result_says_so);

@@ -87,7 +87,8 @@ def test_jobs(node):
     for job in ({}, {"program": ""}, {"program": "taskadd", "nodes": "many"},
                 {"program": "taskadd", "colour": "red"}, [], 7):
         assert node.post("/api/jobs", job)[0] == 400, job
-    node.must_fail(400, "POST", "/api/jobs", "{" * 100000, Content_Type="application/json")
+    for hostile in ("{" * 100000, "['\"', " + "[" * 1000000, '[/* " */' + "[" * 1000000, '{"a": "\\ud800\\u0041"}'):
+        node.must_fail(400, "POST", "/api/jobs", hostile, Content_Type="application/json")
     node.must_fail(400, "POST", "/api/jobs", "[Infinity Job]\nVersion=2\n", Content_Type="application/x-infinity-job")
     node.must_fail(413, "POST", "/api/jobs", b" " * 300000, Content_Type="application/x-infinity-job")
 

@@ -47,6 +47,8 @@ format_value (InfPlot *self, double value)
       return inf_phrase_rate ((gint64)value);
     case INF_PLOT_BALANCE:
       return inf_phrase_credits ((gint64)value);
+    case INF_PLOT_PAST_RATE:
+      return g_strdup_printf (value < 10 ? "%.2g" : "%.0f", value);
     case INF_PLOT_PERCENT:
     default:
       return inf_phrase_percent (value);
@@ -90,6 +92,8 @@ fit_axis (InfPlot *self)
     inf_axis_fit_binary (&axis, highest, MAX_TICKS);
   else if (self->unit == INF_PLOT_PERCENT)
     inf_axis_fit (&axis, 0, MAX (highest, 100), MAX_TICKS - 1);
+  else if (self->unit == INF_PLOT_PAST_RATE)
+    inf_axis_fit (&axis, 0, highest, MAX_TICKS);
   else
     inf_axis_fit_credits (&axis, highest, MAX_TICKS);
   if (self->ticks[0] && axis.upper == self->axis.upper && axis.step == self->axis.step)
@@ -108,6 +112,11 @@ update_summary (InfPlot *self)
 
   if (!self->layer.series || !inf_series_get_length (self->layer.series))
     summary = g_strdup (_ ("Nothing measured yet"));
+  else if (self->unit == INF_PLOT_PAST_RATE)
+    {
+      highest = format_value (self, inf_series_get_highest (self->layer.series));
+      summary = g_strdup_printf (_ ("At most %s a second"), highest);
+    }
   else
     {
       now = format_value (self, inf_series_get_latest (self->layer.series));

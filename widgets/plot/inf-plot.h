@@ -12,6 +12,7 @@ G_BEGIN_DECLS
  * @INF_PLOT_BYTES: ticks at powers of two
  * @INF_PLOT_CREDITS: micro-credits per hour
  * @INF_PLOT_BALANCE: micro-credits
+ * @INF_PLOT_PAST_RATE: how often something happened in a second, in a time that is over
  *
  * What the values of a plot are, and so how its ticks read.
  */
@@ -21,6 +22,7 @@ typedef enum
   INF_PLOT_BYTES,
   INF_PLOT_CREDITS,
   INF_PLOT_BALANCE,
+  INF_PLOT_PAST_RATE,
 } InfPlotUnit;
 
 #define INF_TYPE_PLOT (inf_plot_get_type ())

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <adwaita.h>
+
+G_BEGIN_DECLS
+
+#define INF_TYPE_OUTPUT_VIEW (inf_output_view_get_type ())
+
+G_DECLARE_FINAL_TYPE (InfOutputView, inf_output_view, INF, OUTPUT_VIEW, AdwBin)
+
+gboolean inf_output_view_is_report (const char *name);
+
+void inf_output_view_show_file (InfOutputView *self, const char *directory, const char *name);
+void inf_output_view_clear (InfOutputView *self);
+
+G_END_DECLS
