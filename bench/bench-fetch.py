@@ -1,174 +1,143 @@
 #!/usr/bin/env python3
-"""taskfetch against curl --parallel with the same list, and against itself on more ranks and with --static."""
+"""taskfetch against curl --parallel with the same list, and against itself: on more ranks, with --static, through the proxy."""
 
 import asyncio
-import multiprocessing
 import os
 import random
 import re
 import resource
-import shutil
-import socket
 import subprocess
 import sys
-import tempfile
 import time
 
+import lab_grid
+import nginx
+import references
 import rows
 
 N_SMALL = 20_000
 N_SLOW = 10_000
+N_LARGE = 1000
 DELAYS_MS = (50, 500)
 IN_FLIGHT = 32
-STARTUP_S = 10
-NGINX = "/usr/sbin/nginx"
-NGINX_CONFIG = """
-worker_processes 1; daemon off; pid {directory}/pid; error_log stderr crit;
-events {{ worker_connections 1024; }}
-http {{
-  access_log off; keepalive_requests 1000000;
-  client_body_temp_path {directory}/t; proxy_temp_path {directory}/t; fastcgi_temp_path {directory}/t;
-  uwsgi_temp_path {directory}/t; scgi_temp_path {directory}/t;
-  server {{ listen 127.0.0.1:{port}; location / {{ return 200 "A small page.\\n"; }} location /robots.txt {{ return 404; }} }}
-}}
-"""
-
-
-def ensure(may_install):
-    if os.path.exists(NGINX) and shutil.which("curl"):
-        return
-    if not may_install:
-        sys.exit("there is no nginx or no curl to measure with; --install installs them")
-    subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", "nginx-light", "curl"], check=True,
-                   stdout=sys.stderr, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        return taken.getsockname()[1]
-
-
-def wait_for(port):
-    deadline = time.monotonic() + STARTUP_S
-    while True:
-        try:
-            socket.create_connection(("127.0.0.1", port)).close()
-            return
-        except OSError:
-            if time.monotonic() > deadline:
-                sys.exit("the web server did not start")
-            time.sleep(0.01)
+HOST = "elm"
+SERVER = "example.org"
+SLOW_PORT = 8081
 
 
 async def answer(reader, writer):
     """Each path begins with how long to wait, in milliseconds."""
     try:
-        while True:
+        head = b""
+        while b"Connection: close" not in head:
             head = await reader.readuntil(b"\r\n\r\n")
             delay = head.split(b"/", 2)[1]
             await asyncio.sleep(int(delay) / 1000 if delay.isdigit() else 0)
-            writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nslow\n")
+            writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n%s\r\nslow\n"
+                         % (b"Connection: close\r\n" if b"Connection: close" in head else b""))
     except (asyncio.IncompleteReadError, ConnectionError):
-        writer.close()
+        pass
+    writer.close()
 
 
-def serve_slowly(port):
-    async def serve():
-        server = await asyncio.start_server(answer, "127.0.0.1", port, backlog=1024)
-        await server.serve_forever()
-
-    asyncio.run(serve())
+async def serve_slowly():
+    server = await asyncio.start_server(answer, "0.0.0.0", SLOW_PORT, backlog=1024)
+    print("ready", flush=True)
+    await server.serve_forever()
 
 
-def measure(command, directory):
+def measure(lab, host, *command):
     """Seconds and core-seconds, from the start of the first process to the end of the last, and what was printed."""
     before, started = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
-    done = subprocess.run(command, cwd=directory, check=True, text=True, stdout=subprocess.PIPE)
+    printed = lab_grid.run([*lab.enter(host), "env", "-C", lab.directory, *command])
     elapsed, after = time.monotonic() - started, resource.getrusage(resource.RUSAGE_CHILDREN)
-    return elapsed, after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, done.stdout
+    return elapsed, after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, printed
 
 
 class Fetcher:
-    def __init__(self, build_dir, directory):
+    def __init__(self, build_dir, lab):
         self.program = os.path.join(build_dir, "tasks", "taskfetch")
-        self.directory = directory
+        self.lab = lab
 
-    def run(self, n_ranks, urls_file, *options):
-        """As measure()."""
-        as_root = ["--allow-run-as-root"] if os.geteuid() == 0 else []
-        measured = measure(["mpiexec", *as_root, "--oversubscribe", "-np", str(n_ranks), self.program, "--input", urls_file,
-                            "--concurrency", str(IN_FLIGHT), "--per-host", "1000", *options], self.directory)
-        with open(os.path.join(self.directory, "fetch.jsonl"), encoding="utf-8") as file:
+    def run(self, n_ranks, urls_file, *options, as_job=False):
+        """As measure(). On the same host either way: a job goes through its proxy, plain mpiexec does not."""
+        start = ([lab_grid.SUBMITTER, self.lab.infinity, "run", "--wait", "--force", "--to", ".", "--slots", str(n_ranks), "taskfetch"]
+                 if as_job else [HOST, "mpiexec", "--allow-run-as-root", "--oversubscribe", "-np", str(n_ranks), self.program])
+        measured = measure(self.lab, *start, "--input", urls_file, "--concurrency", str(IN_FLIGHT), "--per-host", "1000", *options)
+        with open(os.path.join(self.lab.directory, "fetch.jsonl"), encoding="utf-8") as file:
             lines = file.readlines()
-        with open(os.path.join(self.directory, urls_file), encoding="utf-8") as file:
+        os.unlink(file.name)
+        with open(os.path.join(self.lab.directory, urls_file), encoding="utf-8") as file:
             n_urls = len(file.readlines())
         if len(lines) != n_urls or any('"status": 200' not in line for line in lines):
             sys.exit("not every URL was fetched: nothing was measured")
         return measured
 
-    def time(self, *arguments):
+    def time(self, *arguments, **how):
         """Seconds from when MPI was up, as taskfetch itself reports them: what more ranks can change."""
-        return float(re.search(r"@infinity summary .* in ([0-9.]+) s:", self.run(*arguments)[2])[1])
+        return float(re.search(r"fetched .* in ([0-9.]+) s:", self.run(*arguments, **how)[2])[1])
 
 
-def write_lists(directory, name, urls):
-    with open(os.path.join(directory, name), "w", encoding="utf-8") as ours, \
-            open(os.path.join(directory, name + ".curl"), "w", encoding="utf-8") as for_curl:
-        for url in urls:
-            ours.write(url + "\n")
-            for_curl.write(f'url = "{url}"\noutput = "/dev/null"\n')
+def write_lists(directory, n_slow):
+    delays = [DELAYS_MS[0] + (DELAYS_MS[1] - DELAYS_MS[0]) * i // n_slow for i in range(n_slow)]
+    slow = [f"http://{SERVER}:{SLOW_PORT}/{delay}/{i}" for i, delay in enumerate(reversed(delays))]
+    small = [f"http://{SERVER}:{nginx.PORT}/{i}" for i in range(N_SMALL)]
+    files = {"small": small, "small.curl": [f'url = "{url}"\noutput = "/dev/null"' for url in small],
+             "slowest-first": slow, "slow": random.Random(20).sample(slow, n_slow),
+             "large": [f"http://{SERVER}:{nginx.PORT}/files/mebibyte?{i}" for i in range(N_LARGE)],
+             "mebibyte": ["x" * 1023] * 1024}
+    for name, lines in files.items():
+        with open(os.path.join(directory, name), "w", encoding="utf-8") as file:
+            file.writelines(line + "\n" for line in lines)
 
 
-def small_pages(fetcher, port, rounds):
-    write_lists(fetcher.directory, "small", [f"http://127.0.0.1:{port}/{i}" for i in range(N_SMALL)])
+def small_pages(fetcher, rounds):
     curl = ["curl", "--silent", "--no-progress-meter", "--compressed", "--parallel", "--parallel-max", "64", "--config", "small.curl"]
-    runs = [(fetcher.run(2, "small"), measure(curl, fetcher.directory)) for _ in range(rounds)]
+    runs = [(fetcher.run(2, "small"), measure(fetcher.lab, HOST, *curl)) for _ in range(rounds)]
     for i, what in ((0, "time"), (1, "core-seconds")):
         ours, reference, ratio = rows.medians([(a[i], b[i]) for a, b in runs])
         yield rows.Row(f"{N_SMALL} small pages, 2 ranks, {what}; curl --parallel-max 64", "s", ours, reference, ratio, ">= 1.0")
 
 
-def slow_pages(fetcher, port):
-    delays = [DELAYS_MS[0] + (DELAYS_MS[1] - DELAYS_MS[0]) * i // N_SLOW for i in range(N_SLOW)]
-    write_lists(fetcher.directory, "sorted", [f"http://127.0.0.1:{port}/{delay}/{i}" for i, delay in enumerate(reversed(delays))])
-    random.Random(20).shuffle(delays)
-    write_lists(fetcher.directory, "mixed", [f"http://127.0.0.1:{port}/{delay}/{i}" for i, delay in enumerate(delays)])
-    alone = fetcher.time(1, "mixed")
+def slow_pages(fetcher, n_slow):
+    direct = {n_ranks: fetcher.time(n_ranks, "slow") for n_ranks in (1, 2, 4, 8)}
     for n_ranks in (2, 4, 8):
-        elapsed = fetcher.time(n_ranks, "mixed")
-        yield rows.Row(f"{N_SLOW} slow pages, {n_ranks} ranks; one rank, divided by {n_ranks}", "s", elapsed, alone / n_ranks,
-                       alone / n_ranks / elapsed, ">= 0.9")
-    dealt, static = fetcher.time(8, "sorted"), fetcher.time(8, "sorted", "--static")
+        linear = direct[1] / n_ranks
+        yield rows.Row(f"{n_slow} slow pages, {n_ranks} ranks; one rank, divided by {n_ranks}", "s", direct[n_ranks], linear,
+                       linear / direct[n_ranks], ">= 0.9")
+    dealt, static = fetcher.time(8, "slowest-first"), fetcher.time(8, "slowest-first", "--static")
     yield rows.Row("the slowest first, 8 ranks; --static", "s", dealt, static, static / dealt, ">= 1.5")
+    proxied = fetcher.time(2, "slow", as_job=True)
+    yield rows.Row(f"through the proxy, {n_slow} slow pages; direct", "s", proxied, direct[2], direct[2] / proxied, ">= 0.8")
+
+
+def without_delay(fetcher, urls_file, what, rounds):
+    measured = rows.measure_in_turn(rounds, lambda: fetcher.time(2, urls_file, as_job=True), lambda: fetcher.time(2, urls_file))
+    return rows.Row(f"through the proxy, {what} without delay; direct", "s", *measured, ">= 0.8")
 
 
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install nginx and curl where they are missing")
+    parser.add_argument("--slow-pages", type=int, default=N_SLOW, help="how many; 0 leaves their rows out")
     options = parser.parse_args()
-    ensure(options.install)
-    ports = free_port(), free_port()
-    with tempfile.TemporaryDirectory(prefix="inf-bench-fetch-") as directory:
-        # nginx drops root's rights, and then still needs its directory
-        os.chmod(directory, 0o755)
-        config = os.path.join(directory, "nginx.conf")
-        with open(config, "w", encoding="utf-8") as file:
-            file.write(NGINX_CONFIG.format(directory=directory, port=ports[0]))
-        nginx = subprocess.Popen([NGINX, "-e", "stderr", "-p", directory, "-c", config])
-        slow = multiprocessing.Process(target=serve_slowly, args=(ports[1],), daemon=True)
-        slow.start()
-        try:
-            for port in ports:
-                wait_for(port)
-            fetcher = Fetcher(os.path.abspath(options.build_dir), directory)
-            table = [*small_pages(fetcher, ports[0], options.rounds), *slow_pages(fetcher, ports[1])]
-        finally:
-            slow.terminate()
-            slow.join()
-            nginx.terminate()
-            nginx.wait()
+    references.require(options.install, "nginx", "curl")
+    with lab_grid.LabGrid(options.build_dir, 2, outside=f"{SERVER}=93.184.216.34") as lab:
+        lab.on(HOST, lab.infinity, "host", "set", "--slots=2", "--internet=yes", "--internet-rate=0", "--internet-volume=0")
+        write_lists(lab.directory, options.slow_pages)
+        nginx.start(lab, lab.hosts[-1])
+        serve = [*lab.enter(lab.hosts[-1]), sys.executable, os.path.abspath(__file__), "serve"]
+        subprocess.Popen(serve, stdout=subprocess.PIPE).stdout.readline()  # it ends with the lab
+        fetcher = Fetcher(os.path.abspath(options.build_dir), lab)
+        table = [*small_pages(fetcher, options.rounds),
+                 *(slow_pages(fetcher, options.slow_pages) if options.slow_pages else ()),
+                 without_delay(fetcher, "large", f"{N_LARGE} pages of 1 MiB", options.rounds),
+                 without_delay(fetcher, "small", f"{N_SMALL} small pages", options.rounds)]
     return rows.finish(table, options.json)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    if sys.argv[1:] == ["serve"]:
+        asyncio.run(serve_slowly())
+    else:
+        sys.exit(main())

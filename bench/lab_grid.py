@@ -40,13 +40,15 @@ def _leave(number, _):
 class Lab:
     """With `with`: `n_hosts` virtual machines on a network of their own, in which nothing runs yet.
 
-    `directory` is temporary and at the same path in every host.
+    `directory` is temporary and at the same path in every host. With `outside`, NAME=ADDRESS, there is one
+    more, the last, that is the internet.
     """
 
-    def __init__(self, build_dir, n_hosts=5, name=None):
+    def __init__(self, build_dir, n_hosts=5, name=None, outside=None):
         self.infinity = os.path.join(os.path.abspath(build_dir), "cli", "infinity")
         self.name = name or f"bench-{os.getpid()}"
         self.n_hosts = n_hosts
+        self._outside = ["--outside", outside] if outside else []
 
     def __enter__(self):
         for number in (signal.SIGTERM, signal.SIGINT):
@@ -55,7 +57,7 @@ class Lab:
         self.directory = self._temporary.name
         try:
             run([self.infinity, "lab", "start", "--name", self.name, "--hosts", str(self.n_hosts),
-                 "--share", self.directory])
+                 "--share", self.directory, *self._outside])
             status = json.loads(run([self.infinity, "lab", "status", "--name", self.name, "--json"]))
             self.hosts = [host["name"] for host in status]
             self.addresses = {host["name"]: host["address"] for host in status}
@@ -117,7 +119,7 @@ class LabGrid(Lab):
     def _prepare(self):
         self.on(SUBMITTER, self.infinity, "grid", "create", "bench", "--node-name", SUBMITTER)
         self.on(SUBMITTER, self.infinity, "host", "stop")
-        for host in self.hosts[1:]:
+        for host in self.hosts[1:self.n_hosts]:
             if self.policy:
                 self.on(host, self.infinity, "host", "set", *self.policy)
             token = self.on(SUBMITTER, self.infinity, "grid", "invite").split()[0]

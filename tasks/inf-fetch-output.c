@@ -16,6 +16,8 @@
 #define MAX_JOINED_BYTES (UINT64_C (256) << 20)
 #define PIECE_BYTES (1 << 20)
 #define WHOLE_PATH "fetch.jsonl"
+#define PARTS_PATTERN "fetch-[0-9]*.jsonl"
+#define TAKEN_PATH "fetch-0.taken"
 
 static bool
 fail (const InfFetchOutput *output, InfTaskError *error)
@@ -64,27 +66,41 @@ take_over (InfOutputFile *file, InfFetchList *list, const char *path, InfTaskErr
   return error->status == INF_TASK_OK;
 }
 
-/* The file begins with all that is taken over, or isn't there: the earlier output may be the same
- * file. */
+/* Whether taskfetch has named it, unlike somebody's fetch-2026-01-01.jsonl */
 static bool
-begin_with_earlier (const InfFetchOutput *output, InfFetchList *list, const char *const *resume,
-                    int n_resume, InfTaskError *error)
+is_part (const char *path)
+{
+  int length = 0;
+
+  sscanf (path, "fetch-%*4[0-9]%n-after-%*[0-9]%n", &length, &length);
+  return strcmp (path + length, ".jsonl") == 0;
+}
+
+/* Writes all lines that are taken over to TAKEN_PATH. */
+static void
+gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *resume, int n_resume,
+                InfTaskError *error)
 {
   InfOutputFile file;
-  bool is_good = inf_output_file_open (&file, output->path, error);
+  bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
 
   for (int i = 0; i < n_resume && is_good; i++)
     is_good = take_over (&file, list, resume[i], error);
-  if (is_good)
-    is_good = inf_output_file_commit (&file, error);
+  glob (PARTS_PATTERN, 0, NULL, &output->left);
+  for (size_t i = 0; i < output->left.gl_pathc && is_good; i++)
+    if (is_part (output->left.gl_pathv[i]))
+      is_good = take_over (&file, list, output->left.gl_pathv[i], error);
+  if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
+    fprintf (stderr, "taskfetch: %zu of %zu URLs are taken over from an earlier run\n",
+             list->n_done, list->n_urls);
   inf_output_file_discard (&file);
-  return is_good;
 }
 
 /**
  * inf_fetch_output_open:
- * @output: (out): a file called fetch-RANK.jsonl
- * @list: rank 0's list, off which it takes what is in @resume
+ * @output: (out): a file called fetch-RANK.jsonl, or fetch-RANK-after-N.jsonl where N lines are
+ *   taken over: the earlier run's files, which may be on another machine, keep their names
+ * @list: rank 0's list, off which it takes what is in @resume, and in parts that lie here
  * @resume: earlier outputs
  * @error: the same on all ranks
  *
@@ -98,12 +114,20 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
   output->lines = open_memstream (&output->text, &output->text_bytes);
   if (!output->lines)
     abort ();
-  snprintf (output->path, sizeof output->path, "fetch-%d.jsonl", task->rank);
   if (task->rank == 0)
-    begin_with_earlier (output, list, resume, n_resume, error);
-  /* only now, for they may be among the earlier ones */
+    gather_earlier (output, list, resume, n_resume, error);
   if (!inf_task_agree (task, error))
     return false;
+
+  uint32_t n_taken = (uint32_t)list->n_done;
+  MPI_Bcast (&n_taken, 1, MPI_UINT32_T, 0, task->comm);
+  if (n_taken > 0)
+    snprintf (output->stem, sizeof output->stem, "fetch-%d-after-%" PRIu32, task->rank, n_taken);
+  else
+    snprintf (output->stem, sizeof output->stem, "fetch-%d", task->rank);
+  snprintf (output->path, sizeof output->path, "%s.jsonl", output->stem);
+  if (task->rank == 0 && rename (TAKEN_PATH, output->path) < 0)
+    fail (output, error);
   output->fd
       = open (output->path,
               O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (task->rank == 0 ? 0 : O_TRUNC), 0666);
@@ -219,6 +243,9 @@ inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError
     unlink (output->path);
   else
     snprintf (output->path, sizeof output->path, WHOLE_PATH);
+  for (size_t i = 0; i < output->left.gl_pathc; i++)
+    if (is_part (output->left.gl_pathv[i]))
+      unlink (output->left.gl_pathv[i]);
   return true;
 }
 
@@ -230,5 +257,6 @@ inf_fetch_output_close (InfFetchOutput *output)
   if (output->lines)
     fclose (output->lines);
   free (output->text);
+  globfree (&output->left);
   *output = (InfFetchOutput){ .fd = -1 };
 }

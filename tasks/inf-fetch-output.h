@@ -3,12 +3,15 @@
 #include "tasks/inf-fetch-list.h"
 #include "tasks/inf-task.h"
 
+#include <glob.h>
 #include <stdio.h>
 
 /* This rank's lines, in a file of its own: whole lines at any time. */
 typedef struct
 {
+  char stem[44]; /* how the names of this rank's files begin */
   char path[64];
+  glob_t left; /* rank 0's: the parts that an earlier run left in the directory */
   int fd;
   uint64_t size_bytes;
   FILE *lines; /* where the next ones are written to, in memory */

@@ -750,16 +750,17 @@ init_transfer (InfFetcher *self, Transfer *transfer)
 /**
  * inf_fetcher_new:
  * @options: have to outlive it
- * @rank: this rank, for the lines and the archive's name
+ * @rank: this rank, for the lines
  * @host: its host, for the lines
+ * @stem: how the archive's name begins
  * @lines: gets a line of JSON for each URL
  * @error: set to %INF_TASK_IO where the archive can't be created
  *
  * Returns: (transfer full): a fetcher, also where it failed
  */
 InfFetcher *
-inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, FILE *lines,
-                 InfTaskError *error)
+inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, const char *stem,
+                 FILE *lines, InfTaskError *error)
 {
   InfFetcher *self = inf_task_alloc (1, sizeof *self);
 
@@ -778,7 +779,7 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, FIL
   for (uint64_t i = 0; i < options->concurrency; i++)
     init_transfer (self, &self->transfers[i]);
   if (options->bodies)
-    inf_warc_open (&self->warc, rank, SOFTWARE, error);
+    inf_warc_open (&self->warc, stem, SOFTWARE, error);
   return self;
 }
 

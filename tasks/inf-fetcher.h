@@ -19,7 +19,7 @@ typedef struct
 } InfFetchTotals;
 
 InfFetcher *inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host,
-                             FILE *lines, InfTaskError *error);
+                             const char *stem, FILE *lines, InfTaskError *error);
 void inf_fetcher_free (InfFetcher *fetcher);
 
 void inf_fetcher_add (InfFetcher *fetcher, const char *url, size_t length, uint32_t site);

@@ -140,16 +140,16 @@ write_info (InfWarc *warc, const char *software, InfTaskError *error)
 
 /**
  * inf_warc_open:
- * @warc: (out): a file called fetch-RANK.warc.gz, or fetch-RANK-N.warc.gz where that is there: what
+ * @warc: (out): a file called STEM.warc.gz, or STEM-N.warc.gz where that is there: what
  *   an earlier run brought stays
  * @software: who writes it
  * @error: set to %INF_TASK_IO on failure
  */
 bool
-inf_warc_open (InfWarc *warc, int rank, const char *software, InfTaskError *error)
+inf_warc_open (InfWarc *warc, const char *stem, const char *software, InfTaskError *error)
 {
   *warc = (InfWarc){ .fd = -1 };
-  snprintf (warc->path, sizeof warc->path, "fetch-%d.warc.gz", rank);
+  snprintf (warc->path, sizeof warc->path, "%s.warc.gz", stem);
   for (int i = 2; warc->fd < 0; i++)
     {
       warc->fd = open (warc->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
@@ -157,7 +157,7 @@ inf_warc_open (InfWarc *warc, int rank, const char *software, InfTaskError *erro
         return inf_task_error_set (error, INF_TASK_IO, "can't create %s: %s", warc->path,
                                    strerror (errno));
       if (warc->fd < 0)
-        snprintf (warc->path, sizeof warc->path, "fetch-%d-%d.warc.gz", rank, i);
+        snprintf (warc->path, sizeof warc->path, "%s-%d.warc.gz", stem, i);
     }
   warc->packer.next_out = warc->packed;
   warc->packer.avail_out = sizeof warc->packed;

@@ -31,7 +31,7 @@ typedef struct
   const char *payload_sha256;
 } InfWarcResponse;
 
-bool inf_warc_open (InfWarc *warc, int rank, const char *software, InfTaskError *error);
+bool inf_warc_open (InfWarc *warc, const char *stem, const char *software, InfTaskError *error);
 void inf_warc_close (InfWarc *warc);
 
 bool inf_warc_begin_response (InfWarc *warc, const InfWarcResponse *response, InfTaskError *error);

@@ -202,7 +202,8 @@ run (const InfTask *task, const InfFetchOptions *options, InfTaskError *error)
   if (inf_task_agree (task, error)
       && inf_fetch_output_open (&output, task, &list, options->resume, options->n_resume, error))
     {
-      worker.fetcher = inf_fetcher_new (options, task->rank, task->host, output.lines, error);
+      worker.fetcher
+          = inf_fetcher_new (options, task->rank, task->host, output.stem, output.lines, error);
       if (inf_task_agree (task, error))
         {
           if (task->rank == 0)

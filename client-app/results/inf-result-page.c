@@ -344,11 +344,12 @@ on_selected (GtkSingleSelection *selection, GParamSpec *pspec, gpointer user_dat
     inf_output_view_clear (self->preview);
 }
 
-/* A task's report says most about its result. */
+/* A task's report says most about its result. The last is taken, for parts come before the
+ * whole. */
 static void
 select_report (GtkSingleSelection *selection)
 {
-  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (selection)); i++)
+  for (guint i = g_list_model_get_n_items (G_LIST_MODEL (selection)); i-- > 0;)
     {
       g_autoptr (InfOutputItem) output = g_list_model_get_item (G_LIST_MODEL (selection), i);
 

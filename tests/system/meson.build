@@ -120,6 +120,9 @@ test('grid-random-faults',
   executable('test-inf-random-faults', 'test-inf-random-faults.c', dependencies: grid_fixture_dep),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
 
+test('grid-internet-slow', system_programs['inf-internet'], args: ['-m', 'slow', '-p', '/internet/ten-gibibytes'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
+
 # a host as its owner sees it
 if has_apps and host_lab_test
   test('grid-host-app', python_gi, args: [host_lab_command, grid_payload],

@@ -1,34 +1,50 @@
-"""The web, as a lab has it: /hello says hello, /never takes the request and says nothing, /to?URL redirects.
+"""The web, as a lab has it: the tasks' odd web server on port 80, and a gate to hold a job in the middle of its list.
 
 It returns once it listens, and goes on in the background.
 """
 
-import http.server
+import collections
 import os
+import socket
+import sys
 import threading
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "tasks"))
+from odd_web_server import OddWebServer, answer  # noqa: E402
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        what, _, where = self.path.partition("?")
-        if what == "/never":
-            threading.Event().wait()
-        self.send_response({"/hello": 200, "/to": 302}.get(what, 404))
-        if where:
-            self.send_header("Location", where)
-        self.send_header("Content-Length", "6")
-        self.end_headers()
-        self.wfile.write(b"hello\n")
+N_BEFORE_THE_GATE = 20
 
 
-class Server(http.server.ThreadingHTTPServer):
-    request_queue_size = 128
+class GatedWebServer(OddWebServer):
+    """Of /gate/…, each client's first ones are answered and later ones never, until /open was asked for."""
+
+    asked = collections.Counter()
+    is_open = False
+
+    async def _answer_gate(self, path, rest, reader, writer):
+        client = writer.get_extra_info("peername")[0]
+        self.asked[client] += 1
+        if not self.is_open and self.asked[client] > N_BEFORE_THE_GATE:
+            return await self._answer_stall(path, rest, reader, writer)
+        writer.write(answer(path.encode()))
+        return True
+
+    async def _answer_open(self, _path, _rest, _reader, writer):
+        self.is_open = True
+        self.asked.clear()
+        writer.write(answer())
+        return True
+
+    async def _answer_count(self, _path, _rest, _reader, writer):
+        writer.write(answer(b"%d" % self.asked.total()))
+        return True
 
 
-server = Server(("", 80), Handler)
+listener = socket.create_server(("", 80), backlog=512)
 if os.fork() > 0:
     os._exit(0)
 null = os.open(os.devnull, os.O_RDWR)
 for fd in range(3):
     os.dup2(null, fd)
-server.serve_forever()
+GatedWebServer(listener=listener)
+threading.Event().wait()

@@ -25,14 +25,14 @@ def body_of(path):
 
 
 class OddWebServer:
-    def __init__(self, robots=None):
+    def __init__(self, robots=None, listener=None):
         self.requests = []
         self.times = []
         self.most_at_once = 0
         self.robots = robots
         self._n_now = 0
         self._loop = asyncio.new_event_loop()
-        self._socket = socket.create_server(("127.0.0.1", 0), backlog=512)
+        self._socket = listener or socket.create_server(("127.0.0.1", 0), backlog=512)
         self.url = f"http://127.0.0.1:{self._socket.getsockname()[1]}"
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
@@ -68,7 +68,7 @@ class OddWebServer:
                     is_open = await self._answer(method, path, reader, writer)
                 finally:
                     self._n_now -= 1
-                if not is_open:
+                if not is_open or b"\r\nConnection: close\r\n" in head:
                     break
         except (asyncio.IncompleteReadError, ConnectionError):
             pass

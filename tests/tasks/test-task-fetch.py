@@ -1,6 +1,7 @@
 """taskfetch: a line for each URL, whatever its server does; archives that are what they say; and the rest after a crash."""
 
 import collections
+import gzip
 import hashlib
 import json
 import os
@@ -16,10 +17,17 @@ from odd_web_server import OddWebServer, body_of
 BAD_DATA = 65
 IO_ERROR = 74
 USAGE = 2
+WARCIO = os.path.join(os.environ.get("INFINITY_TEST_ROOT", "build"), "checkers", "warcio")
 
 
 def sha256(data):
     return hashlib.sha256(data).hexdigest()
+
+
+def false_digests(headers, block):
+    """Those of a record's two digests that do not hold."""
+    parts = {"Block": block, "Payload": block.partition(b"\r\n\r\n")[2]}
+    return [name for name, data in parts.items() if headers[f"WARC-{name}-Digest"] != "sha256:" + sha256(data)]
 
 
 class FetchCase(TaskCase):
@@ -175,11 +183,30 @@ class Archives(FetchCase):
                 ids.add(headers["WARC-Record-ID"])
                 http_head, _, payload = block.partition(b"\r\n\r\n")
                 self.assertRegex(http_head, rb"^HTTP/1.1 (200 OK|301 Moved Permanently)\r\n")
-                self.assertEqual(headers["WARC-Block-Digest"], "sha256:" + sha256(block))
-                self.assertEqual(headers["WARC-Payload-Digest"], "sha256:" + sha256(payload))
+                self.assertEqual(false_digests(headers, block), [])
                 found[headers["WARC-Target-URI"].removeprefix(self.server.url)] = payload
         self.assertEqual(found, bodies)
         self.assertEqual(len(ids), len(bodies))
+
+    def test_a_tampered_file_fails(self):
+        self.fetch(1, "--bodies", self.server.url + "/a")
+        with gzip.open(self.path("fetch-0.warc.gz")) as file:
+            record = b"".join(file.read().rpartition(b"WARC/1.1\r\n")[1:])
+        for true, false, expected in ((b"This is", b"This as", ["Block", "Payload"]), (b"200 OK", b"201 OK", ["Block"])):
+            with gzip.open(self.path("tampered.warc.gz"), "wb") as file:
+                file.write(record.replace(true, false, 1))
+            self.assertEqual([false_digests(*each) for each in self.records("tampered.warc.gz")], [expected])
+
+    @unittest.skipUnless(os.path.exists(WARCIO), "there is no warcio; tests/fetch-checkers.sh fetches it")
+    def test_warcio_reads_it(self):
+        statuses = {self.server.url + path: 200 for path in ("/a", "/b", "/chunked/x", "/zeros/5000000", "/zeros/0")}
+        statuses[self.server.url + "/to/b"] = 301
+        self.fetch(1, "--bodies", *statuses)
+        done = subprocess.run([WARCIO, "index", self.path("fetch-0.warc.gz"), "--fields", "warc-type", "warc-target-uri", "http:status"],
+                              capture_output=True, text=True, check=True, timeout=60)
+        info, *responses = map(json.loads, done.stdout.splitlines())
+        self.assertEqual((info["warc-type"], done.stderr), ("warcinfo", ""))
+        self.assertEqual({each["warc-target-uri"]: each["http:status"] for each in responses}, statuses)
 
     def test_a_full_disk_ends_all_ranks(self):
         """Full for one rank, while another has nothing to do. What was complete stays."""
@@ -213,8 +240,9 @@ class Resuming(FetchCase):
         done = [line["url"] for part in parts for line in self.lines(part)]
         self.assertGreater(len(done), 100)
         self.server.requests.clear()
-        resume = [word for part in parts for word in ("--resume", part)]
-        self.assertEqual(set(self.fetch(2, "--input", "urls.txt", *resume)), set(urls))
+        self.write("fetch-2026-01-01.jsonl", "somebody's own\n")
+        self.assertEqual(set(self.fetch(2, "--input", "urls.txt")), set(urls))
+        self.assertEqual(self.files(), ["fetch-2026-01-01.jsonl", "fetch.jsonl", "urls.txt"])
         asked = [path for _, path in self.server.requests if path != "/robots.txt"]
         self.assertEqual(len(asked), len(urls) - len(done))
 
