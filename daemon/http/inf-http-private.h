@@ -43,6 +43,7 @@ void inf_http_server_return (InfHttpServer *server, InfHttpCall *call);
 /* Server's thread */
 void inf_http_send_problem (SoupServerMessage *message, guint status, const char *code,
                             const char *detail);
-void inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes);
+void inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes,
+                         gboolean has_tls);
 
 G_END_DECLS

@@ -38,6 +38,11 @@ struct _InfHttpServer
   SoupServer *soup;
   InfHttpConnections *connections;
   guint16 port;
+
+  /* The last answer of a route that lets it be repeated */
+  const InfHttpRoute *fresh_route;
+  GBytes *fresh_json;
+  gint64 fresh_until_us;
 };
 
 static InfHttpServer *
@@ -52,6 +57,7 @@ server_unref (InfHttpServer *server)
 {
   if (!g_atomic_ref_count_dec (&server->ref_count))
     return;
+  g_bytes_unref (server->fresh_json);
   g_main_loop_unref (server->loop);
   g_main_context_unref (server->context);
   g_main_context_unref (server->main_context);
@@ -98,6 +104,27 @@ on_wrote (SoupServerMessage *message, guint size_bytes, gpointer server)
   give (server, message, ANSWER_S);
 }
 
+static void
+keep_answer (InfHttpServer *server, const InfHttpCall *call)
+{
+  g_bytes_unref (server->fresh_json);
+  server->fresh_route = call->route;
+  server->fresh_json = g_bytes_ref (call->text);
+  server->fresh_until_us = g_get_monotonic_time () + call->route->fresh_ms * 1000;
+}
+
+static gboolean
+repeat_answer (InfHttpServer *server, const InfHttpRoute *route, SoupServerMessage *message)
+{
+  if (route != server->fresh_route || g_get_monotonic_time () >= server->fresh_until_us)
+    return FALSE;
+  soup_server_message_set_status (message, SOUP_STATUS_OK, NULL);
+  soup_server_message_set_response (message, JSON_TYPE, SOUP_MEMORY_COPY,
+                                    g_bytes_get_data (server->fresh_json, NULL),
+                                    g_bytes_get_size (server->fresh_json));
+  return TRUE;
+}
+
 static gboolean
 send_answer (gpointer user_data)
 {
@@ -111,9 +138,12 @@ send_answer (gpointer user_data)
   for (guint i = 0; call->headers && i < call->headers->len; i += 2)
     soup_message_headers_append (headers, call->headers->pdata[i], call->headers->pdata[i + 1]);
   g_signal_connect (message, "wrote-body-data", G_CALLBACK (on_wrote), server);
+  if (call->route->fresh_ms > 0)
+    keep_answer (server, call);
   if (call->fd >= 0)
     {
-      inf_http_send_file (message, call->type, call->fd, call->size_bytes);
+      inf_http_send_file (message, call->type, call->fd, call->size_bytes,
+                          soup_server_is_https (server->soup));
       call->fd = -1;
     }
   else
@@ -351,6 +381,8 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
       refuse (message, status, "Invalid", why);
       return;
     }
+  if (repeat_answer (server, route, message))
+    return;
 
   InfHttpCall *call = g_new0 (InfHttpCall, 1);
   call->route = route;

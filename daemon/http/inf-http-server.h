@@ -32,6 +32,8 @@ typedef struct _InfHttpCall InfHttpCall;
  * @body_type: (nullable): the type of a body that is no JSON. JSON is an object in a POST, and in a
  *   PUT what it is
  * @answer: answers a call, in the main context
+ * @fresh_ms: of a route that always answers with a JSON text, the same for all: for how long that
+ *   is repeated without asking the main thread
  *
  * One thing that can be asked for.
  */
@@ -42,6 +44,7 @@ typedef struct
   InfWebCaller caller;
   const char *body_type;
   void (*answer) (InfHttpCall *call, gpointer user_data);
+  guint fresh_ms;
 } InfHttpRoute;
 
 #define INF_HTTP_MAX_BODY_BYTES (4 * 1024 * 1024)

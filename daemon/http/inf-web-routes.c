@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #define MAX_LISTED 1000
+/* Anybody may ask for the health, and so must not be able to keep the main loop busy. */
+#define HEALTH_FRESH_MS 100
 
 static InfNode *
 node_of (gpointer web)
@@ -316,7 +318,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/metrics", INF_WEB_CALLER_OWNER, NULL, answer_metrics },
   { "GET", "/api/openapi.json", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_description },
   { "GET", "/api/node", INF_WEB_CALLER_OWNER, NULL, answer_node },
-  { "GET", "/api/node/health", INF_WEB_CALLER_ANYBODY, NULL, answer_health },
+  { "GET", "/api/node/health", INF_WEB_CALLER_ANYBODY, NULL, answer_health, HEALTH_FRESH_MS },
   { "GET", "/api/node/resources", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_resources },
   { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_finding },
   { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_resource },

@@ -192,7 +192,7 @@ test_pings_are_a_matrix (InfClientFixture *fixture, gconstpointer data)
 
   g_strdelimit (text->str, "'", '"');
   show_report (fixture, "taskping", "ping.json", text);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "4.0 MiB/s"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "4.0 MiB/s"));
   g_assert_true (gtk_widget_has_css_class (
       inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, "12 ms"), "very-slow"));
   inf_client_fixture_shoot (fixture, "result-ping");

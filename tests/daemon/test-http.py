@@ -210,6 +210,21 @@ def test_gone_clients(node):
     test_health_is_open(node)
 
 
+def test_a_file_shrinks(node):
+    """While it is sent: the client is not left waiting, and the node lives on."""
+    path = os.path.join(node.home, "objects", node.hash[:2], node.hash[2:])
+    with contextlib.closing(http.client.HTTPConnection(node.address.netloc, timeout=TIMEOUT_S)) as connection:
+        connection.request("GET", f"/api/node/resources/{node.hash}",
+                           headers={"Authorization": f"Bearer {node.token}", "Accept": "application/octet-stream"})
+        answer = connection.getresponse()
+        os.chmod(path, 0o600)
+        os.truncate(path, 0)
+        with contextlib.suppress(http.client.IncompleteRead, ConnectionResetError):
+            answer.read()
+            raise AssertionError("all of it came")
+    assert node.get("/api/node")["name"] == "oak"
+
+
 def test_endless_requests(node):
     """A head or a body that never ends is cut off, and meanwhile others are answered."""
     bodies = ((b"GET /", b"a" * 65536), (b"GET / HTTP/1.1\r\n", b"A: b\r\n" * 10000),
@@ -262,6 +277,9 @@ def test_tls(node):
         connection.request("GET", "/api/jobs", headers={"Authorization": f"Bearer {node.token}"})
         answer = connection.getresponse()
         assert answer.status == 200 and isinstance(json.load(answer), list)
+        connection.request("GET", f"/api/node/resources/{node.hash}",
+                           headers={"Authorization": f"Bearer {node.token}", "Accept": "application/octet-stream"})
+        assert connection.getresponse().read() == node.bytes
         found = hashlib.sha256(connection.sock.getpeercert(binary_form=True)).hexdigest().upper()
     done = subprocess.run([node.infinity, "web"], env={**os.environ, "INFINITY_HOME": node.home, "DISPLAY": ""},
                           capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
@@ -399,7 +417,7 @@ def test_guests_never_end(node):
 TESTS = (test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_node_token, test_resources, test_table, test_guests,
          test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
-         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls)
+         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_a_file_shrinks)
 
 
 def main():

@@ -141,7 +141,8 @@ run_a_job (Grid *grid)
   grid_poll (is_there, &done, GRID_TIMEOUT_MS, "the job is done");
   g_autoptr (JsonNode) result = curl_json (grid, "oak", "/api/results/sum-1");
   g_autofree char *sum = curl (grid, "oak", "/api/results/sum-1/output?name=sum.txt");
-  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, sum, -1);
+  g_autofree char *line = g_strconcat (sum, "\n", NULL);
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, line, -1);
   g_assert_nonnull (grid_find (json_object_get_member (json_node_get_object (result), "outputs"),
                                "sha256", hash));
 }
