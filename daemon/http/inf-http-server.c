@@ -6,6 +6,8 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -87,6 +89,16 @@ give (InfHttpServer *server, SoupServerMessage *message, guint seconds)
 
 /* Answers */
 
+/* libsoup writes head and body apart; held back meanwhile, a short answer is one packet. */
+static void
+set_corked (SoupServerMessage *message, gboolean is_corked)
+{
+  GSocket *socket = soup_server_message_get_socket (message);
+
+  if (socket)
+    g_socket_set_option (socket, IPPROTO_TCP, TCP_CORK, is_corked, NULL);
+}
+
 void
 inf_http_send_problem (SoupServerMessage *message, guint status, const char *code,
                        const char *detail)
@@ -118,6 +130,7 @@ repeat_answer (InfHttpServer *server, const InfHttpRoute *route, SoupServerMessa
 {
   if (route != server->fresh_route || g_get_monotonic_time () >= server->fresh_until_us)
     return FALSE;
+  set_corked (message, TRUE);
   soup_server_message_set_status (message, SOUP_STATUS_OK, NULL);
   soup_server_message_set_response (message, JSON_TYPE, SOUP_MEMORY_COPY,
                                     g_bytes_get_data (server->fresh_json, NULL),
@@ -155,6 +168,7 @@ send_answer (gpointer user_data)
       soup_server_message_set_response (message, json ? JSON_TYPE : call->type,
                                         json ? SOUP_MEMORY_TAKE : SOUP_MEMORY_COPY, text,
                                         size_bytes);
+      set_corked (message, TRUE);
       soup_server_message_unpause (message);
     }
   inf_http_call_free (call);
@@ -428,6 +442,7 @@ on_started (SoupServer *soup, SoupServerMessage *message, gpointer server)
 static void
 on_done (SoupServer *soup, SoupServerMessage *message, gpointer server)
 {
+  set_corked (message, FALSE);
   give (server, message, IDLE_S);
 }
 
