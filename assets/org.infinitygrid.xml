@@ -734,7 +734,7 @@
     owners has it on disk. Unreachable: too few of them answer, nothing was changed. TimedOut: it may have been changed or not.
   -->
   <interface name="org.infinitygrid.Table1">
-    <!-- OPTIONS: local b: what this node has itself will do, if it keeps the key; it may be old. -->
+    <!-- OPTIONS: local b: what this node has itself will do, if it keeps the key; it may be old, and INFO then has stale b set. -->
     <method name="Get">
       <arg name="key" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -765,6 +765,22 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
       <arg name="info" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Keys that begin with PREFIX and come after AFTER, in the order of their bytes, 1000 at most: key s, version t. NEXT is the
+         AFTER of the next call, "" at the end. -->
+    <method name="List">
+      <arg name="prefix" type="s" direction="in"/>
+      <arg name="after" type="s" direction="in"/>
+      <arg name="keys" type="aa{sv}" direction="out"/>
+      <arg name="next" type="s" direction="out"/>
+    </method>
+    <!-- The founder has the table go on without the members that don't answer; unless MEANT, it only hears what that would cost:
+         the names of those, and how many of the 256 shards may lose their last changes, or all. Refused where there is no need. -->
+    <method name="Recover">
+      <arg name="meant" type="b" direction="in"/>
+      <arg name="missing" type="as" direction="out"/>
+      <arg name="behind" type="u" direction="out"/>
+      <arg name="lost" type="u" direction="out"/>
     </method>
     <!-- Who has a key: an a{sv} each: id s, name s, alive b. The first that is alive carries out what is asked. -->
     <method name="Where">

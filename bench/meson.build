@@ -15,3 +15,11 @@ executable('gossip-node', 'gossip-node.c', dependencies: gossip_dep)
 executable('link-tunnel', 'link-tunnel.c', dependencies: link_dep)
 executable('files-probe', 'files-probe.c', dependencies: files_dep)
 shared_module('stall-probe', 'stall-probe.c', name_prefix: '', dependencies: glib_dep)
+
+# infinityd with a stopwatch in it, whose table has so many owners for a key and takes members in at once
+foreach n_owners : ['1', '3']
+  executable('table-node-' + n_owners, 'table-probe.c', '../daemon/infinityd.c',
+    '../discovery/table/inf-dht-epoch.c', '../discovery/table/inf-dht-planner.c',
+    c_args: ['-DINF_DHT_MAX_OWNERS=' + n_owners, '-DJOINS_AFTER_US=0'], link_args: '-Wl,--wrap=inf_dht_new',
+    dependencies: daemon_dep)
+endforeach

@@ -13,6 +13,13 @@ static char *opt_file;
 static char *opt_if_version;
 static char *opt_ttl;
 static gboolean opt_local;
+static gboolean opt_force;
+
+static const InfColumn key_columns[] = {
+  { "key", "KEY", INF_CELL_TEXT },
+  { "version", "VERSION", INF_CELL_NUMBER },
+  { NULL },
+};
 
 static const InfColumn owner_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
@@ -158,6 +165,9 @@ run_get (char **arguments, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "the table has no %s", arguments[0]);
       return INF_EXIT_FAILURE;
     }
+  gboolean is_stale = FALSE;
+  if (g_variant_lookup (info, "stale", "b", &is_stale) && is_stale && !inf_list_options.is_json)
+    inf_terminal_message ("This is this node's own copy, which may be stale.");
   if (opt_file)
     return save_value (value, error);
   print_value (value, info);
@@ -203,6 +213,70 @@ run_watch (char **arguments, GError **error)
       else
         inf_terminal_message ("%s has no value any more.", arguments[0]);
     }
+}
+
+static int
+run_list (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  g_auto (GVariantBuilder) all = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_autofree char *next = g_strdup ("");
+  int status;
+
+  if (!inf_list_begin (key_columns, &status, error))
+    return status;
+  InfDBusTable1 *table = open_table (&client, error);
+  if (!table)
+    return INF_EXIT_FAILURE;
+  do
+    {
+      g_autofree char *after = g_steal_pointer (&next);
+      g_autoptr (GVariant) page = NULL;
+
+      if (!inf_dbus_table1_call_list_sync (table, arguments[0] ? arguments[0] : "", after, &page,
+                                           &next, NULL, error))
+        return INF_EXIT_FAILURE;
+      for (gsize i = 0; i < g_variant_n_children (page); i++)
+        {
+          g_autoptr (GVariant) key = g_variant_get_child_value (page, i);
+          g_variant_builder_add_value (&all, key);
+        }
+    }
+  while (*next);
+  g_autoptr (GVariant) keys = g_variant_ref_sink (g_variant_builder_end (&all));
+  return inf_list_print (key_columns, "key", keys, "The table has no such key.", error);
+}
+
+static int
+run_recover (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  g_auto (GStrv) missing = NULL;
+  InfDBusTable1 *table = open_table (&client, error);
+  guint n_behind, n_lost;
+
+  if (!table)
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Asking those who keep the table…");
+  if (!inf_dbus_table1_call_recover_sync (table, opt_force, &missing, &n_behind, &n_lost, NULL,
+                                          error))
+    return INF_EXIT_FAILURE;
+  g_autofree char *names = g_strjoinv (", ", missing);
+  if (*names)
+    inf_terminal_message (
+        "No answer from %s. What they have is dropped if they return after a recovery.", names);
+  inf_terminal_message (
+      "Of the table's 256 shards, %u may lose their last changes, and %u all their keys.", n_behind,
+      n_lost);
+  if (!opt_force)
+    {
+      g_set_error_literal (
+          error, INF_ERROR, INF_ERROR_FAILED,
+          "nothing was changed; “infinity table recover --force” accepts that loss");
+      return INF_EXIT_FAILURE;
+    }
+  inf_terminal_message ("The table goes on with those who are left.");
+  return INF_EXIT_SUCCESS;
 }
 
 static int
@@ -253,6 +327,11 @@ static const GOptionEntry get_options[] = {
   INF_JSON_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
+static const GOptionEntry recover_options[] = {
+  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Do it; without this, only say what may be lost",
+    NULL },
+  G_OPTION_ENTRY_NULL,
+};
 static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry json_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
@@ -288,6 +367,12 @@ const InfCommand inf_commands_table[] = {
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_watch },
+  { .name = "table list",
+    .arguments = "[PREFIX]",
+    .summary = "List the keys of the table, or those that begin so",
+    .options = list_options,
+    .max_arguments = 1,
+    .run = run_list },
   { .name = "table where",
     .arguments = "KEY",
     .summary = "List the nodes that have a key of the table",
@@ -299,5 +384,9 @@ const InfCommand inf_commands_table[] = {
     .summary = "Show who keeps the table, and this node's part of it",
     .options = json_options,
     .run = run_stats },
+  { .name = "table recover",
+    .summary = "As the founder, have the table go on without nodes that never return",
+    .options = recover_options,
+    .run = run_recover },
   { NULL },
 };

@@ -191,7 +191,11 @@ forward_capacity (InfSession *session, gpointer user_data)
 static void
 on_ledger_changed (gpointer user_data)
 {
-  g_signal_emit (user_data, signals[SIGNAL_CREDITS_CHANGED], 0);
+  InfNode *self = user_data;
+
+  if (self->session)
+    inf_session_look_at_ledger (self->session);
+  g_signal_emit (self, signals[SIGNAL_CREDITS_CHANGED], 0);
 }
 
 /* Credits are a grid's own: each has its ledger, and it is found again when the node comes back. */

@@ -62,6 +62,20 @@ try_news (GBytes *bytes)
     inf_dht_proof_free (inf_dht_proof_decode (proof, &grid, NULL));
 }
 
+static void
+try_page (GBytes *bytes)
+{
+  g_autoptr (GPtrArray) pages = g_ptr_array_new ();
+  g_autofree char *prefix = NULL, *after = NULL;
+  InfDhtReport report;
+  g_autoptr (InfDhtPage) page = inf_dht_page_decode (bytes, "user/", "", &report, NULL);
+
+  inf_dht_page_request_decode (bytes, &prefix, &after, NULL);
+  if (page)
+    g_ptr_array_add (pages, page);
+  inf_dht_page_free (inf_dht_page_merge (pages));
+}
+
 static guint64
 save (const char *name, GBytes *row, gpointer user_data)
 {
@@ -91,7 +105,7 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
   static void (*const decoders[]) (GBytes *)
-      = { try_request, try_reply, try_order, try_outcome, try_news, try_rows };
+      = { try_request, try_reply, try_order, try_outcome, try_news, try_rows, try_page };
 
   if (size_bytes == 0)
     return 0;

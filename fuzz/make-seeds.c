@@ -14,7 +14,10 @@
 #include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-item.h"
 #include "discovery/table/inf-dht-order-message.h"
+#include "discovery/table/inf-dht-page.h"
 #include "discovery/table/inf-dht-proof.h"
+#include "grid/ledger/inf-account-head.h"
+#include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
 #include "grid/chat/inf-chat-answer.h"
 #include "grid/chat/inf-chat-message.h"
@@ -382,6 +385,33 @@ write_table (void)
   write_chosen_seed ("table", 3, "outcome", outcome_bytes);
   write_chosen_seed ("table", 4, "news", news_bytes);
   write_chosen_seed ("table", 5, "row", row_bytes);
+
+  g_autoptr (InfDhtPage) page = inf_dht_page_new ();
+  inf_dht_page_append (page, "user/a", 3, 3);
+  inf_dht_page_append (page, "user/b", 4, 0);
+  g_autoptr (GBytes) page_bytes = inf_dht_page_encode (page, &report);
+  g_autoptr (GBytes) page_request = inf_dht_page_request_encode ("user/", "user/a");
+  write_chosen_seed ("table", 6, "page", page_bytes);
+  write_chosen_seed ("table", 6, "page-request", page_request);
+}
+
+static void
+write_account_head (void)
+{
+  g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
+  InfEntry entry = { .account = *inf_keypair_get_public_key (keypair),
+                     .number = 1,
+                     .kind = INF_ENTRY_GRANT,
+                     .amount_ucredits = 1 };
+  g_autoptr (GBytes) one = inf_entry_sign (&entry, keypair);
+  g_autoptr (GBytes) honest
+      = inf_account_head_advance (NULL, one, inf_keypair_get_peer_id (keypair), NULL);
+
+  entry.amount_ucredits++;
+  g_autoptr (GBytes) other = inf_entry_sign (&entry, keypair);
+  g_autoptr (GBytes) forked
+      = inf_account_head_advance (honest, other, inf_keypair_get_peer_id (keypair), NULL);
+  write_seed ("account-head", "forked", forked);
 }
 
 static void
@@ -449,5 +479,6 @@ main (int argc, char **argv)
   write_coordinates ();
   write_gossip_state ();
   write_table ();
+  write_account_head ();
   return 0;
 }

@@ -9,6 +9,7 @@ executable('make-seeds', 'make-seeds.c', dependencies: [fuzz_grid_dep, table_dep
 # One target per decoder that reads other machines' bytes: fuzz-NAME.c, with its inputs in
 # corpus/NAME. Add a line here for a new one.
 fuzz_targets = {
+  'account-head': [fuzz_grid_dep, grid_ledger_dep],
   'agent-request': grid_mpi_dep,
   'certificate': fuzz_grid_dep,
   'chat': [fuzz_grid_dep, grid_chat_dep],

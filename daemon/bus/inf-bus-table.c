@@ -151,6 +151,62 @@ handle_delete (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const
   return TRUE;
 }
 
+static void
+on_listed (GObject *source, GAsyncResult *result, gpointer invocation)
+{
+  GError *error = NULL;
+  g_autoptr (InfDhtPage) page = inf_dht_list_finish (result, &error);
+
+  if (page)
+    g_dbus_method_invocation_return_value (
+        invocation,
+        g_variant_new ("(@aa{sv}s)", inf_view_list_keys (page), page->next ? page->next : ""));
+  else
+    g_dbus_method_invocation_take_error (invocation, error);
+}
+
+static gboolean
+handle_list (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const char *prefix,
+             const char *after, InfNode *node)
+{
+  InfDht *table = require_table (node, invocation);
+
+  if (table)
+    inf_dht_list_async (table, prefix, after, on_listed, invocation);
+  return TRUE;
+}
+
+static void
+on_recovered (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Question *question = user_data;
+  GError *error = NULL;
+  g_autofree InfDhtRecovery *recovery = inf_dht_recover_finish (result, &error);
+
+  if (!recovery)
+    {
+      g_dbus_method_invocation_take_error (question->invocation, error);
+      return;
+    }
+  g_auto (GStrv) missing = g_new0 (char *, recovery->n_missing + 1);
+  for (guint i = 0; i < recovery->n_missing; i++)
+    missing[i] = inf_view_get_peer_name (question->node, &recovery->missing[i]);
+  g_dbus_method_invocation_return_value (
+      question->invocation,
+      g_variant_new ("(^asuu)", missing, recovery->n_behind, recovery->n_lost));
+}
+
+static gboolean
+handle_recover (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, gboolean is_meant,
+                InfNode *node)
+{
+  InfDht *table = require_table (node, invocation);
+
+  if (table)
+    inf_dht_recover_async (table, is_meant, on_recovered, question_new (node, invocation));
+  return TRUE;
+}
+
 static GVariant *
 describe_owner (InfNode *node, const InfPeerId *id)
 {
@@ -214,6 +270,8 @@ inf_bus_table_new (InfNode *node)
   g_signal_connect (skeleton, "handle-put", G_CALLBACK (handle_put), node);
   g_signal_connect (skeleton, "handle-delete", G_CALLBACK (handle_delete), node);
   g_signal_connect (skeleton, "handle-watch", G_CALLBACK (handle_watch), node);
+  g_signal_connect (skeleton, "handle-list", G_CALLBACK (handle_list), node);
+  g_signal_connect (skeleton, "handle-recover", G_CALLBACK (handle_recover), node);
   g_signal_connect (skeleton, "handle-where", G_CALLBACK (handle_where), node);
   g_signal_connect (skeleton, "handle-stats", G_CALLBACK (handle_stats), node);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

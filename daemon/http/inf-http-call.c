@@ -15,6 +15,8 @@ inf_http_call_free (InfHttpCall *call)
   g_free (call->name);
   g_clear_pointer (&call->query, g_hash_table_unref);
   g_free (call->accept);
+  g_free (call->if_match);
+  g_free (call->if_none_match);
   g_free (call->remote_address);
   g_free (call->node);
   g_clear_pointer (&call->object, json_object_unref);
@@ -37,6 +39,20 @@ const char *
 inf_http_call_get_name (InfHttpCall *call)
 {
   return call->name;
+}
+
+/* Returns: (nullable): that header, as it was sent */
+const char *
+inf_http_call_get_if_match (InfHttpCall *call)
+{
+  return call->if_match;
+}
+
+/* Returns: (nullable): that header, as it was sent */
+const char *
+inf_http_call_get_if_none_match (InfHttpCall *call)
+{
+  return call->if_none_match;
 }
 
 /**

@@ -19,6 +19,8 @@ struct _InfHttpCall
   char *name; /* what stands for the {…} of the path */
   GHashTable *query;
   char *accept;
+  char *if_match;
+  char *if_none_match;
   char *remote_address;
   InfWebCaller caller;
   char *node;

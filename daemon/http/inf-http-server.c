@@ -403,6 +403,8 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   call->name = g_steal_pointer (&name);
   call->query = query ? g_hash_table_ref (query) : NULL;
   call->accept = g_strdup (soup_message_headers_get_list (headers, "Accept"));
+  call->if_match = g_strdup (soup_message_headers_get_list (headers, "If-Match"));
+  call->if_none_match = g_strdup (soup_message_headers_get_list (headers, "If-None-Match"));
   call->has_object = has_object;
   call->caller = caller;
   call->node = g_steal_pointer (&node);

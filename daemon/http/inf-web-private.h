@@ -48,6 +48,7 @@ void inf_web_answer_checking (InfHttpCall *call, gpointer web);
 
 /* inf-web-table.c */
 void inf_web_answer_table (InfHttpCall *call, gpointer web);
+void inf_web_answer_keys (InfHttpCall *call, gpointer web);
 void inf_web_answer_entry (InfHttpCall *call, gpointer web);
 void inf_web_answer_putting (InfHttpCall *call, gpointer web);
 void inf_web_answer_deleting (InfHttpCall *call, gpointer web);

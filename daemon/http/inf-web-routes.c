@@ -336,6 +336,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/credits", INF_WEB_CALLER_OWNER, NULL, answer_credits },
   { "GET", "/api/credits/history", INF_WEB_CALLER_OWNER, NULL, answer_bookings },
   { "GET", "/api/table", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_table },
+  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_keys },
   { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_entry },
   { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_answer_putting },
   { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_deleting },

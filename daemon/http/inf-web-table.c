@@ -1,3 +1,4 @@
+#include "daemon/http/inf-http-problem.h"
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-error.h"
@@ -45,18 +46,26 @@ question_free (Question *question)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Question, question_free)
 
+static char *
+make_tag (guint64 version)
+{
+  return g_strdup_printf ("\"%" G_GUINT64_FORMAT "\"", version);
+}
+
 static void
 answer_entry (Question *question, const InfDhtEntry *entry)
 {
   InfHttpCall *call = question->call;
   GBytes *value = entry->item.value;
-  g_autofree char *tag = g_strdup_printf ("\"%" G_GUINT64_FORMAT "\"", entry->version);
+  g_autofree char *tag = make_tag (entry->version);
 
   inf_http_call_set_header (call, "ETag", tag);
   if (!value)
     inf_http_call_answer_error (call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
                                                    "the table has nothing under “%s”",
                                                    inf_http_call_get_name (call)));
+  else if (g_strcmp0 (inf_http_call_get_if_none_match (call), tag) == 0)
+    inf_http_call_answer_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else if (inf_http_call_accepts (call, INF_WEB_BYTES_TYPE))
     inf_http_call_answer_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
   else
@@ -124,6 +133,22 @@ inf_web_answer_entry (InfHttpCall *call, gpointer web)
   inf_dht_watch_async (table, key, version, question->cancellable, on_entry, question);
 }
 
+/* A condition in a header has a status of its own (RFC 9110, 13.1.1). Takes @error. */
+static void
+refuse_change (InfHttpCall *call, GError *error)
+{
+  if (!g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
+      || inf_http_call_get_query (call, "if-version"))
+    {
+      inf_http_call_answer_error (call, error);
+      return;
+    }
+  char *json = inf_http_problem_to_json (412, "Exists", error->message);
+  inf_http_call_answer_text (call, 412, INF_HTTP_PROBLEM_TYPE,
+                             g_bytes_new_take (json, strlen (json)));
+  g_error_free (error);
+}
+
 static void
 on_put (GObject *source, GAsyncResult *result, gpointer call)
 {
@@ -133,9 +158,11 @@ on_put (GObject *source, GAsyncResult *result, gpointer call)
 
   if (!inf_dht_finish (result, &entry, &error))
     {
-      inf_http_call_answer_error (call, error);
+      refuse_change (call, error);
       return;
     }
+  g_autofree char *tag = make_tag (entry.version);
+  inf_http_call_set_header (call, "ETag", tag);
   g_variant_dict_insert (&dict, "version", "t", entry.version);
   inf_http_call_answer (call, 200, g_variant_dict_end (&dict));
 }
@@ -149,10 +176,30 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer call)
   if (inf_dht_finish (result, &entry, &error))
     inf_http_call_answer_text (call, 204, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else
-    inf_http_call_answer_error (call, error);
+    refuse_change (call, error);
 }
 
-/* What a change may ask for, of ?if-version=…&ttl-s=…; ret_version is NULL where the first is not
+/* A condition that is not understood must not be passed over. */
+static gboolean
+read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version, GError **error)
+{
+  const char *match = inf_http_call_get_if_match (call),
+             *none_match = inf_http_call_get_if_none_match (call);
+  guint n_conditions = !!match + !!none_match + !!inf_http_call_get_query (call, "if-version");
+
+  *ret_version = n_conditions > 0 ? version : NULL;
+  *version = match && *match ? g_ascii_strtoull (match + 1, NULL, 10) : 0;
+  g_autofree char *tag = make_tag (*version);
+  if (n_conditions <= 1 && (!match || g_str_equal (match, tag))
+      && (!none_match || g_str_equal (none_match, "*")))
+    return inf_http_call_get_number64 (call, "if-version", version, error);
+  g_set_error_literal (
+      error, INF_ERROR, INF_ERROR_INVALID,
+      "a change has one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
+  return FALSE;
+}
+
+/* What a change may ask for, a condition and ?ttl-s=…; ret_version is NULL where the first is not
  * there. Returns: (nullable): the table, when it may be changed there */
 static InfDht *
 read_change (InfHttpCall *call, gpointer web, guint64 *version, const guint64 **ret_version,
@@ -160,11 +207,10 @@ read_change (InfHttpCall *call, gpointer web, guint64 *version, const guint64 **
 {
   InfDht *table = require_table (web, error);
 
-  *ret_version = inf_http_call_get_query (call, "if-version") ? version : NULL;
   return table
                  && inf_view_may_write_key (((InfWeb *)web)->node, inf_http_call_get_name (call),
                                             error)
-                 && inf_http_call_get_number64 (call, "if-version", version, error)
+                 && read_condition (call, version, ret_version, error)
                  && inf_http_call_get_number (call, "ttl-s", ttl_s, error)
              ? table
              : NULL;
@@ -199,6 +245,36 @@ inf_web_answer_deleting (InfHttpCall *call, gpointer web)
 
   if (table)
     inf_dht_delete_async (table, inf_http_call_get_name (call), if_version, NULL, on_deleted, call);
+  else
+    inf_http_call_answer_error (call, error);
+}
+
+static void
+on_listed (GObject *source, GAsyncResult *result, gpointer call)
+{
+  GError *error = NULL;
+  g_autoptr (InfDhtPage) page = inf_dht_list_finish (result, &error);
+
+  if (page)
+    inf_http_call_answer (call, 200,
+                          g_variant_new_parsed ("{'keys': <%@aa{sv}>, 'next': <%s>}",
+                                                inf_view_list_keys (page),
+                                                page->next ? page->next : ""));
+  else
+    inf_http_call_answer_error (call, error);
+}
+
+/* GET /api/table/keys?prefix=…&after=…; no key is called so, for all have a slash */
+void
+inf_web_answer_keys (InfHttpCall *call, gpointer web)
+{
+  const char *prefix = inf_http_call_get_query (call, "prefix"),
+             *after = inf_http_call_get_query (call, "after");
+  GError *error = NULL;
+  InfDht *table = require_table (web, &error);
+
+  if (table)
+    inf_dht_list_async (table, prefix ? prefix : "", after ? after : "", on_listed, call);
   else
     inf_http_call_answer_error (call, error);
 }

@@ -5,6 +5,7 @@
 #include "daemon/session/inf-disk-watch.h"
 #include "daemon/session/inf-enrolment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
+#include "daemon/session/inf-head-publisher.h"
 #include "daemon/session/inf-service-stack.h"
 
 #include <string.h>
@@ -335,6 +336,15 @@ start_table (gpointer owner, GError **error)
 }
 
 static gpointer
+start_heads (gpointer owner, GError **error)
+{
+  InfSession *self = owner;
+
+  return inf_head_publisher_new (inf_session_get_table (self), self->parts.ledger,
+                                 inf_keypair_get_peer_id (self->parts.keypair));
+}
+
+static gpointer
 start_enrolment (gpointer owner, GError **error)
 {
   InfSession *self = owner;
@@ -551,6 +561,7 @@ static const InfSessionService services[] = {
   { "gossip", start_gossip, NULL, g_object_unref },
   { "carrier", start_carrier, NULL, (GDestroyNotify)inf_gossip_carrier_free },
   { "table", start_table, NULL, (GDestroyNotify)inf_dht_stop },
+  { "heads", start_heads, NULL, (GDestroyNotify)inf_head_publisher_stop },
   { "context", start_context, NULL, (GDestroyNotify)inf_job_context_unref },
   { "enrolment", start_enrolment, NULL, (GDestroyNotify)inf_enrolment_service_free },
   { "host", start_host, stop_host, g_object_unref },
@@ -626,6 +637,19 @@ inf_session_apply (InfSession *session)
   inf_disk_watch_set_limit (inf_service_stack_find (session->services, "disk-watch"),
                             parts->settings->disk_bytes);
   inf_registry_set_wish (inf_session_get_registry (session), parts->settings->supernode);
+}
+
+/**
+ * inf_session_look_at_ledger:
+ * @session: a session, started or not, whose node's ledger has new entries
+ */
+void
+inf_session_look_at_ledger (InfSession *session)
+{
+  InfHeadPublisher *publisher = inf_service_stack_find (session->services, "heads");
+
+  if (publisher)
+    inf_head_publisher_look (publisher);
 }
 
 /**

@@ -72,6 +72,7 @@ void inf_session_close (InfSession *session);
 
 void inf_session_apply (InfSession *session);
 void inf_session_set_draining (InfSession *session, gboolean is_draining);
+void inf_session_look_at_ledger (InfSession *session);
 void inf_session_set_paused (InfSession *session, const char *reason);
 gboolean inf_session_is_disowned (InfSession *session);
 gboolean inf_session_is_idle (InfSession *session);

@@ -54,7 +54,23 @@ inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry)
   g_variant_dict_insert (&dict, "writer-name", "s", name);
   g_variant_dict_insert (&dict, "written-unix", "x", item->written_unix_us);
   g_variant_dict_insert (&dict, "ttl-s", "u", item->ttl_s);
+  g_variant_dict_insert (&dict, "stale", "b", entry->is_stale);
   return g_variant_dict_end (&dict);
+}
+
+/* Returns: (transfer floating): `aa{sv}` */
+GVariant *
+inf_view_list_keys (const InfDhtPage *page)
+{
+  GVariantBuilder keys = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+
+  for (guint i = 0; i < page->keys->len; i++)
+    {
+      const InfDhtListed *listed = &g_array_index (page->keys, InfDhtListed, i);
+      g_variant_builder_add_parsed (&keys, "{'key': <%s>, 'version': <%t>}", listed->key,
+                                    listed->version);
+    }
+  return g_variant_builder_end (&keys);
 }
 
 GVariant *

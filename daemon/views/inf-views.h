@@ -32,6 +32,7 @@ GVariant *inf_view_list_files (InfNode *node);
 GVariant *inf_view_list_findings (GPtrArray *findings);
 
 GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
+GVariant *inf_view_list_keys (const InfDhtPage *page);
 GVariant *inf_view_describe_table (InfDht *table);
 gboolean inf_view_may_write_key (InfNode *node, const char *key, GError **error);
 

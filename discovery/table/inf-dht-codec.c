@@ -20,6 +20,7 @@ enum
   FLAG_LAST = 2,
   FLAG_WHOLE = 4,
   FLAG_ROWS = 8,
+  FLAG_LEFTOVER = 16,
 };
 
 void
@@ -167,7 +168,8 @@ GBytes *
 inf_dht_reply_encode (const InfDhtReply *reply)
 {
   guint8 flags = (guint8)((reply->is_vote ? FLAG_VOTE : 0) | (reply->is_last ? FLAG_LAST : 0)
-                          | (reply->is_whole ? FLAG_WHOLE : 0) | (reply->rows ? FLAG_ROWS : 0));
+                          | (reply->is_whole ? FLAG_WHOLE : 0) | (reply->rows ? FLAG_ROWS : 0)
+                          | (reply->is_leftover ? FLAG_LEFTOVER : 0));
 
   return inf_wire_encode (INF_KIND_DHT_REPLY,
                           g_variant_new ("(yttty@" STATE_TYPE "t@" ROWS_TYPE ")",
@@ -195,11 +197,13 @@ inf_dht_reply_decode (InfDhtReply *ret, GBytes *bytes, GError **error)
     return FALSE;
   g_variant_get (body, "(yttty@" STATE_TYPE "t@" ROWS_TYPE ")", &verdict, &reply.epoch,
                  &reply.clock, &reply.accepted, &flags, &state, &reply.floor, &rows);
-  if (verdict >= INF_DHT_N_VERDICTS || flags > (FLAG_VOTE | FLAG_LAST | FLAG_WHOLE | FLAG_ROWS))
+  if (verdict >= INF_DHT_N_VERDICTS
+      || flags > (FLAG_VOTE | FLAG_LAST | FLAG_WHOLE | FLAG_ROWS | FLAG_LEFTOVER))
     return fail (error);
   reply.verdict = verdict;
   reply.is_vote = (flags & FLAG_VOTE) != 0;
   reply.is_last = (flags & FLAG_LAST) != 0;
+  reply.is_leftover = (flags & FLAG_LEFTOVER) != 0;
   reply.is_whole = (flags & FLAG_WHOLE) != 0;
   if (!state_from_variant (state, &reply.state, error))
     return FALSE;

@@ -6,7 +6,7 @@
 
 G_BEGIN_DECLS
 
-/* Wire kinds of discovery/table: 120 to 139. */
+/* Wire kinds of discovery/table: 120 to 139, 220 and 221. */
 #define INF_KIND_DHT_ITEM 120
 #define INF_KIND_DHT_REQUEST 121
 #define INF_KIND_DHT_REPLY 122
@@ -14,6 +14,8 @@ G_BEGIN_DECLS
 #define INF_KIND_DHT_ORDER 124
 #define INF_KIND_DHT_OUTCOME 125
 #define INF_KIND_DHT_NEWS 126
+#define INF_KIND_DHT_PAGE_REQUEST 220
+#define INF_KIND_DHT_PAGE 221
 /* Rows of a node's store */
 #define INF_KIND_DHT_EPOCH_ROW 130
 #define INF_KIND_DHT_NUMBER_ROW 131

@@ -595,6 +595,8 @@ inf_dht_core_wake (InfDhtCore *core, gint64 now_us)
       const Operation *operation = l->data;
       if (operation->phase == PHASE_WAITING && operation->retry_us <= now_us)
         g_array_append_val (ids, operation->id);
+      else if (operation->phase == PHASE_WAITING)
+        core->port.wake_at (operation->retry_us, core->user_data);
     }
   /* One may end another that waits for the same key. */
   for (guint i = 0; i < ids->len; i++)
@@ -608,10 +610,11 @@ inf_dht_core_wake (InfDhtCore *core, gint64 now_us)
     inf_dht_takeovers_begin (core->takeovers, now_us);
   else
     inf_dht_takeovers_wake (core->takeovers, now_us);
-  if (now_us < core->look_us)
-    return;
-  Look look = { core, now_us };
-  inf_dht_replica_list_due (core->replica, now_us, on_due, &look);
-  core->look_us = now_us + LOOK_AFTER_US;
+  if (now_us >= core->look_us)
+    {
+      Look look = { core, now_us };
+      inf_dht_replica_list_due (core->replica, now_us, on_due, &look);
+      core->look_us = now_us + LOOK_AFTER_US;
+    }
   core->port.wake_at (core->look_us, core->user_data);
 }

@@ -99,7 +99,8 @@ typedef struct
  *   inf_dht_core_take_reply() once it has returned; %NULL if there is none
  * @is_alive: whether a peer is there, as far as can be told
  * @fetch_epoch: @peer is in a later epoch: ask it which
- * @wake_at: call inf_dht_core_wake() at that time, or before
+ * @wake_at: call inf_dht_core_wake() at that time, or before; then the core asks anew for all
+ *   that it still waits for
  *
  * What the core needs done.
  */

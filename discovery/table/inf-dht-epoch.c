@@ -74,6 +74,23 @@ inf_dht_epoch_has (const InfDhtEpoch *epoch, const InfPeerId *id)
   return FALSE;
 }
 
+/* Returns: whether @id is one of its former members */
+gboolean
+inf_dht_epoch_had (const InfDhtEpoch *epoch, const InfPeerId *id)
+{
+  for (guint i = 0; i < epoch->n_former; i++)
+    if (inf_peer_id_equal (&epoch->former[i].id, id))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: whether the founder began it by hand; its former members are then those who were left */
+gboolean
+inf_dht_epoch_is_forced (const InfDhtEpoch *epoch)
+{
+  return epoch->number % INF_DHT_FORCED_EPOCH_STEP == 0;
+}
+
 /* Returns: (transfer full): the key in which its members agree on who comes after them */
 char *
 inf_dht_epoch_key (const InfDhtEpoch *epoch)

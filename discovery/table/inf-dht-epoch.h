@@ -8,7 +8,12 @@ G_BEGIN_DECLS
 
 #define INF_DHT_N_SHARDS 256
 #define INF_DHT_MAX_MEMBERS 31
+#ifndef INF_DHT_MAX_OWNERS /* the benchmark also builds a node with fewer */
 #define INF_DHT_MAX_OWNERS 3
+#endif
+/* An epoch that the founder forces has the next multiple of this as its number, and so comes after
+ * all that those who are missing may have agreed on meanwhile. */
+#define INF_DHT_FORCED_EPOCH_STEP 1000000
 /* All members own the keys in which they agree on who comes after them: epoch/NUMBER. */
 #define INF_DHT_EPOCH_PREFIX "epoch/"
 
@@ -45,6 +50,8 @@ void inf_dht_epoch_init_first (InfDhtEpoch *epoch, const InfPeerId *founder);
 gboolean inf_dht_epoch_is_valid (const InfDhtEpoch *epoch);
 void inf_dht_epoch_succeed (InfDhtEpoch *epoch, const InfDhtMember *members, guint n_members);
 
+gboolean inf_dht_epoch_is_forced (const InfDhtEpoch *epoch);
+gboolean inf_dht_epoch_had (const InfDhtEpoch *epoch, const InfPeerId *id);
 gboolean inf_dht_epoch_has (const InfDhtEpoch *epoch, const InfPeerId *id);
 char *inf_dht_epoch_key (const InfDhtEpoch *epoch);
 

@@ -101,11 +101,19 @@ inf_dht_item_open (InfDhtItem *ret, const char *key, GBytes *bytes, GError **err
                    key);
       return FALSE;
     }
+  InfPeerId writer;
+  inf_peer_id_of_key (&public_key, &writer);
+  if (!inf_dht_key_may_write (key, &writer, NULL))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
+                   "what the table has for %s was signed by somebody who may not write there", key);
+      return FALSE;
+    }
   g_autoptr (GVariant) value = g_variant_get_child_value (body, 1);
   ret->value = inf_wire_bytes_from_variant (value);
   g_variant_get_child (body, 2, "u", &ret->ttl_s);
   g_variant_get_child (body, 3, "x", &ret->written_unix_us);
-  inf_peer_id_of_key (&public_key, &ret->writer);
+  ret->writer = writer;
   return TRUE;
 }
 

@@ -109,6 +109,7 @@ typedef enum
  * @rows: (nullable) (element-type InfDhtRow): of %INF_DHT_COPY: what it has, by key
  * @is_last: no more rows follow
  * @is_whole: @rows are all that was ever agreed on, not this owner's part of it
+ * @is_leftover: @rows are what it has of a shard that it did not own in the epoch before
  */
 typedef struct
 {
@@ -122,6 +123,7 @@ typedef struct
   GPtrArray *rows;
   gboolean is_last;
   gboolean is_whole;
+  gboolean is_leftover;
 } InfDhtReply;
 
 void inf_dht_reply_clear (InfDhtReply *reply);

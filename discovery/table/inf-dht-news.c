@@ -47,22 +47,9 @@ static GBytes *
 make_news (InfDht *self)
 {
   g_autoptr (GBytes) proof = self->proof ? inf_dht_proof_encode (self->proof) : NULL;
-  InfDhtReport report
-      = { .epoch = get_epoch (self)->number, .store = inf_dht_replica_get_store (self->replica) };
+  InfDhtReport report = inf_dht_replica_make_report (self->replica);
 
-  for (guint i = 0; i < INF_DHT_N_SHARDS; i++)
-    if (inf_dht_replica_is_ready (self->replica, i))
-      report.ready[i / 8] |= (guint8)(1 << i % 8);
   return inf_dht_news_encode (proof, &report);
-}
-
-static gboolean
-is_former (const InfDhtEpoch *epoch, const InfPeerId *id)
-{
-  for (guint i = 0; i < epoch->n_former; i++)
-    if (inf_peer_id_equal (&epoch->former[i].id, id))
-      return TRUE;
-  return FALSE;
 }
 
 /* Takes @proof. */
@@ -72,7 +59,7 @@ follow (InfDht *self, InfDhtProof *proof)
   const InfDhtEpoch *epoch = inf_dht_proof_get_epoch (proof);
   const InfPeerId *id = inf_dht_get_self (self);
 
-  if (is_former (epoch, id) || inf_dht_epoch_has (epoch, id)
+  if (inf_dht_epoch_had (epoch, id) || inf_dht_epoch_has (epoch, id)
       || inf_peer_id_equal (id, &self->founder))
     inf_dht_proof_sign (proof, self->keypair);
   inf_dht_proof_free (self->proof);
@@ -270,20 +257,25 @@ propose (InfDht *self, const InfDhtMember *members, guint n_members)
   inf_dht_order (self, &order, on_agreed, inf_dht_ref (self));
 }
 
-static GArray *
-list_reports (InfDht *self)
+/* Begins an epoch that nobody has agreed on: the founder's signature alone has others follow. */
+void
+inf_dht_news_force (InfDht *dht, const InfDhtEpoch *epoch)
+{
+  follow (dht, inf_dht_proof_new (inf_grid_get_id (dht->grid), epoch));
+  spread (dht);
+}
+
+/* Returns: (transfer full) (element-type InfDhtReport): this node's, and the last of each other */
+GArray *
+inf_dht_news_list_reports (InfDht *dht)
 {
   GArray *reports = g_array_new (FALSE, FALSE, sizeof (InfDhtReport));
-  g_autoptr (GBytes) news = make_news (self);
-  g_autoptr (GBytes) proof = NULL;
+  InfDhtReport own = inf_dht_replica_make_report (dht->replica);
   GHashTableIter iter;
   gpointer value;
-  InfDhtReport own;
 
-  g_assert_true (inf_dht_news_decode (&proof, &own, news, NULL));
-  own.id = *inf_dht_get_self (self);
   g_array_append_val (reports, own);
-  g_hash_table_iter_init (&iter, self->reports);
+  g_hash_table_iter_init (&iter, dht->reports);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     g_array_append_vals (reports, value, 1);
   return reports;
@@ -328,7 +320,7 @@ plan (InfDht *self)
 
   see_peers (self, now_us);
   guint n_wanted = inf_dht_planner_choose (self->planner, epoch, now_us, wanted);
-  g_autoptr (GArray) reports = list_reports (self);
+  g_autoptr (GArray) reports = inf_dht_news_list_reports (self);
   guint n = inf_dht_reports_find_members (epoch, reports, wanted, n_wanted, members);
   gboolean is_settled = inf_dht_reports_show_settled (epoch, reports);
 
@@ -410,8 +402,13 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
   InfDht *self = user_data;
 
-  if (self->soon_timer || !inf_peer_id_equal (inf_dht_get_self (self), &self->founder)
-      || get_epoch (self)->n_members >= INF_DHT_LEAST_MEMBERS)
+  if (!inf_peer_id_equal (inf_dht_get_self (self), &self->founder))
+    return;
+  /* Those who were given up may come back together, and must not go on with a table of their own.
+   */
+  if (get_epoch (self)->number >= INF_DHT_FORCED_EPOCH_STEP)
+    inf_dht_news_exchange (self, id);
+  if (self->soon_timer || get_epoch (self)->n_members >= INF_DHT_LEAST_MEMBERS)
     return;
   see_peers (self, g_get_monotonic_time ());
   self->soon_timer = g_timeout_add (SOON_MS, look_soon, self);

@@ -93,14 +93,16 @@ ask_again_later (GTask *task)
 }
 
 static void
-return_state (GTask *task, const InfDhtState *state)
+return_state (GTask *task, const InfDhtState *state, gboolean is_stale)
 {
   Ask *ask = g_task_get_task_data (task);
   InfDhtEntry *entry = g_new0 (InfDhtEntry, 1);
   GError *error = NULL;
 
   entry->version = current_version (state);
-  if (!state->item || inf_dht_item_open (&entry->item, ask->order.key, state->item, &error))
+  entry->is_stale = is_stale;
+  if (!state->item || ask->order.action != INF_DHT_GET
+      || inf_dht_item_open (&entry->item, ask->order.key, state->item, &error))
     {
       g_task_return_pointer (task, entry, g_free);
       return;
@@ -199,7 +201,7 @@ take_outcome (GTask *task, const InfDhtOutcome *outcome)
       if (ask->is_watch && current_version (&outcome->state) == ask->order.if_version)
         wait_for_change (task);
       else
-        return_state (task, &outcome->state);
+        return_state (task, &outcome->state, FALSE);
       break;
     case INF_DHT_ABSENT:
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND, "the table has no %s",
@@ -317,7 +319,7 @@ begin_ask (GTask *task)
       g_auto (InfDhtState) state = { 0 };
       if (inf_dht_replica_peek (ask->dht->replica, ask->order.key, &state))
         {
-          return_state (task, &state);
+          return_state (task, &state, TRUE);
           return;
         }
     }
@@ -460,7 +462,7 @@ inf_dht_watch_async (InfDht *dht, const char *key, guint64 version, GCancellable
 /**
  * inf_dht_finish:
  * @result: what the callback got
- * @ret: (out): what the key has now, to be cleared; left alone on failure
+ * @ret: (out): what the key has now, after a change only its version; to be cleared
  * @error: #INF_ERROR_NOT_FOUND when there was nothing to delete; #INF_ERROR_EXISTS when it has
  *   another version; #INF_ERROR_UNREACHABLE when too few owners answer; #INF_ERROR_TIMED_OUT when
  *   it may have been changed or not; #INF_ERROR_CORRUPT when its writer did not sign it;
@@ -510,6 +512,103 @@ on_done (const InfDhtOutcome *outcome, gpointer user_data)
   inf_link_call_return (call, reply);
 }
 
+/* A put that this node, as an owner, merges with what the key has. It guesses that there is
+ * nothing; where its condition fails, it learns what there is, and merges again. */
+typedef struct
+{
+  InfDht *dht;
+  InfLinkCall *call;
+  char *key;
+  InfDhtItem offered;
+} Merger;
+
+static void merge_with (Merger *merger, const InfDhtState *state);
+
+static void
+merger_free (Merger *merger)
+{
+  inf_dht_item_clear (&merger->offered);
+  g_free (merger->key);
+  g_free (merger);
+}
+
+static void
+on_merged (const InfDhtOutcome *outcome, gpointer user_data)
+{
+  Merger *merger = user_data;
+
+  if (outcome->result == INF_DHT_CONFLICT)
+    {
+      merge_with (merger, &outcome->state);
+      return;
+    }
+  on_done (outcome, merger->call);
+  merger_free (merger);
+}
+
+static void
+merge_with (Merger *merger, const InfDhtState *state)
+{
+  InfDht *self = merger->dht;
+  g_auto (InfDhtItem) kept = { 0 };
+  g_autoptr (GError) error = NULL;
+
+  /* What was forged counts as nothing. */
+  if (state->item)
+    inf_dht_item_open (&kept, merger->key, state->item, NULL);
+  g_autoptr (GBytes) value = self->merge (merger->key, &merger->offered.writer, kept.value,
+                                          merger->offered.value, &error);
+  if (!value)
+    {
+      inf_link_call_return_error (merger->call, error);
+      merger_free (merger);
+      return;
+    }
+  g_auto (InfDhtOrder) order = {
+    .action = INF_DHT_PUT,
+    .key = g_strdup (merger->key),
+    .is_conditional = TRUE,
+    .if_version = current_version (state),
+    .item = inf_dht_item_sign (self->keypair, merger->key, value, 0, g_get_real_time ()),
+    .writer = *inf_dht_get_self (self),
+  };
+  inf_dht_order (self, &order, on_merged, merger);
+}
+
+/* @order: a put that was checked */
+static void
+begin_merger (InfDht *self, InfLinkCall *call, const InfDhtOrder *order)
+{
+  Merger *merger = g_new0 (Merger, 1);
+
+  merger->dht = self;
+  merger->call = call;
+  merger->key = g_strdup (order->key);
+  inf_dht_item_open (&merger->offered, order->key, order->item, NULL);
+  merge_with (merger, &(InfDhtState){ 0 });
+}
+
+static gboolean
+is_merged (InfDht *self, const char *key)
+{
+  return self->merged_prefix && g_str_has_prefix (key, self->merged_prefix);
+}
+
+/**
+ * inf_dht_set_merge:
+ * @dht: a table
+ * @prefix: a constant: how some keys begin
+ * @merge: what their owners make of a put; the same on all nodes
+ *
+ * Such keys are never deleted, don't expire, and have as their writer the owner that merged last.
+ */
+void
+inf_dht_set_merge (InfDht *dht, const char *prefix, InfDhtMergeFunc merge)
+{
+  dht->merged_prefix = prefix;
+  dht->merge = merge;
+}
+
 static gboolean
 check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GError **error)
 {
@@ -524,6 +623,11 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
     return TRUE;
   if (!inf_dht_key_may_write (order->key, caller, error))
     return FALSE;
+  if (order->action == INF_DHT_DELETE && is_merged (self, order->key))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s can't be deleted", order->key);
+      return FALSE;
+    }
   if (order->action == INF_DHT_DELETE)
     return TRUE;
   if (!inf_dht_item_open (&item, order->key, order->item, error))
@@ -534,8 +638,9 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
                    order->key);
       return FALSE;
     }
-  if (inf_dht_replica_get_used_bytes (self->replica, caller) + g_bytes_get_size (order->item)
-      <= QUOTA_BYTES)
+  if (is_merged (self, order->key)
+      || inf_dht_replica_get_used_bytes (self->replica, caller) + g_bytes_get_size (order->item)
+             <= QUOTA_BYTES)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                "no room for %s: each member may have %d MiB of values at each owner; delete some",
@@ -555,6 +660,8 @@ on_order (InfLinkCall *call, gpointer user_data)
     check_order (self, &order, inf_link_call_get_peer_id (call), &error);
   if (error)
     inf_link_call_return_error (call, error);
+  else if (order.action == INF_DHT_PUT && is_merged (self, order.key))
+    begin_merger (self, call, &order);
   else
     inf_dht_order (self, &order, on_done, call);
 }

@@ -1,6 +1,10 @@
 #include "discovery/table/inf-dht-planner.h"
 
+#include <string.h>
+
+#ifndef JOINS_AFTER_US /* the benchmark does not wait */
 #define JOINS_AFTER_US (60 * (gint64)G_USEC_PER_SEC)
+#endif
 /* A new grid should not have its table on one disk for long. */
 #define FIRST_JOIN_AFTER_US ((gint64)G_USEC_PER_SEC)
 #define LEAVES_AFTER_US (600 * (gint64)G_USEC_PER_SEC)
@@ -145,6 +149,23 @@ find_report (const GArray *reports, const InfPeerId *id)
   return NULL;
 }
 
+static gboolean
+has_ready_majority (const InfDhtEpoch *epoch, const GArray *reports, guint shard,
+                    guint *ret_n_ready)
+{
+  InfDhtMember owners[INF_DHT_MAX_OWNERS];
+  guint n = inf_dht_owners_of (epoch->members, epoch->n_members, shard, owners);
+
+  *ret_n_ready = 0;
+  for (guint i = 0; i < n; i++)
+    {
+      const InfDhtReport *report = find_report (reports, &owners[i].id);
+      *ret_n_ready += report && report->epoch == epoch->number
+                      && (report->ready[shard / 8] >> shard % 8 & 1);
+    }
+  return *ret_n_ready >= n / 2 + 1;
+}
+
 /**
  * inf_dht_reports_show_settled:
  * @epoch: the epoch
@@ -157,20 +178,11 @@ find_report (const GArray *reports, const InfPeerId *id)
 gboolean
 inf_dht_reports_show_settled (const InfDhtEpoch *epoch, const GArray *reports)
 {
-  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
-    {
-      InfDhtMember owners[INF_DHT_MAX_OWNERS];
-      guint n = inf_dht_owners_of (epoch->members, epoch->n_members, shard, owners), n_ready = 0;
+  guint n_ready;
 
-      for (guint i = 0; i < n; i++)
-        {
-          const InfDhtReport *report = find_report (reports, &owners[i].id);
-          n_ready += report && report->epoch == epoch->number
-                     && (report->ready[shard / 8] >> shard % 8 & 1);
-        }
-      if (n_ready < n / 2 + 1)
-        return FALSE;
-    }
+  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
+    if (!has_ready_majority (epoch, reports, shard, &n_ready))
+      return FALSE;
   return TRUE;
 }
 
@@ -204,4 +216,57 @@ inf_dht_reports_find_members (const InfDhtEpoch *epoch, const GArray *reports, c
         ret_members[n++] = *member;
     }
   return n;
+}
+
+/* Returns: whether @id has reported from @epoch, and so is among the former members of @forced */
+static gboolean
+add_survivor (InfDhtEpoch *forced, const InfDhtEpoch *epoch, const GArray *reports,
+              const InfPeerId *id)
+{
+  const InfDhtReport *report = find_report (reports, id);
+
+  if (report && report->epoch == epoch->number && !inf_dht_epoch_had (forced, id)
+      && forced->n_former < INF_DHT_MAX_MEMBERS)
+    forced->former[forced->n_former++] = (InfDhtMember){ .id = *id, .store = report->store };
+  return inf_dht_epoch_had (forced, id);
+}
+
+/**
+ * inf_dht_reports_plan_recovery:
+ * @epoch: the epoch
+ * @reports: (element-type InfDhtReport): of those who are there now, the founder among them
+ * @founder: the grid's founder
+ * @ret: (out): how the table can go on with them, and at what cost
+ *
+ * Returns: whether it needs that
+ */
+gboolean
+inf_dht_reports_plan_recovery (const InfDhtEpoch *epoch, const GArray *reports,
+                               const InfPeerId *founder, InfDhtRecovery *ret)
+{
+  InfDhtRecovery recovery = { 0 };
+  InfDhtEpoch *forced = &recovery.epoch;
+  guint n_ready;
+
+  /* A founder that is in the first epoch without the table has not heard of the others' yet. */
+  if (epoch->number == 1 || inf_dht_reports_show_settled (epoch, reports))
+    return FALSE;
+  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
+    if (!has_ready_majority (epoch, reports, shard, &n_ready))
+      {
+        recovery.n_behind += n_ready > 0;
+        recovery.n_lost += n_ready == 0;
+      }
+  add_survivor (forced, epoch, reports, founder);
+  for (guint i = 0; i < epoch->n_members; i++)
+    if (!add_survivor (forced, epoch, reports, &epoch->members[i].id))
+      recovery.missing[recovery.n_missing++] = epoch->members[i].id;
+  for (guint i = 0; i < epoch->n_former; i++)
+    add_survivor (forced, epoch, reports, &epoch->former[i].id);
+
+  forced->number = (epoch->number / INF_DHT_FORCED_EPOCH_STEP + 1) * INF_DHT_FORCED_EPOCH_STEP;
+  forced->n_members = forced->n_former < INF_DHT_LEAST_MEMBERS ? 1 : forced->n_former;
+  memcpy (forced->members, forced->former, forced->n_members * sizeof *forced->members);
+  *ret = recovery;
+  return TRUE;
 }

@@ -25,6 +25,22 @@ typedef struct
 } InfDhtReport;
 
 /**
+ * InfDhtRecovery:
+ * @epoch: the epoch that the founder forces
+ * @missing: the members that it goes on without
+ * @n_behind: shards of which a minority of the owners is left: their last changes may be lost
+ * @n_lost: shards of which no owner is left: all their keys may be lost
+ */
+typedef struct
+{
+  InfDhtEpoch epoch;
+  InfPeerId missing[INF_DHT_MAX_MEMBERS];
+  guint n_missing;
+  guint n_behind;
+  guint n_lost;
+} InfDhtRecovery;
+
+/**
  * InfDhtPlanner:
  *
  * Who should keep the table, from what one node has seen of the others. It only proposes; the
@@ -44,5 +60,7 @@ gboolean inf_dht_reports_show_settled (const InfDhtEpoch *epoch, const GArray *r
 guint inf_dht_reports_find_members (const InfDhtEpoch *epoch, const GArray *reports,
                                     const InfPeerId *ids, guint n_ids,
                                     InfDhtMember ret_members[INF_DHT_MAX_MEMBERS]);
+gboolean inf_dht_reports_plan_recovery (const InfDhtEpoch *epoch, const GArray *reports,
+                                        const InfPeerId *founder, InfDhtRecovery *ret);
 
 G_END_DECLS

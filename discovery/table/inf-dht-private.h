@@ -12,6 +12,7 @@ G_BEGIN_DECLS
 #define INF_DHT_METHOD_ORDER "table.order"
 #define INF_DHT_METHOD_WATCH "table.watch"
 #define INF_DHT_METHOD_NEWS "table.news"
+#define INF_DHT_METHOD_LIST "table.list"
 
 #define INF_DHT_PROOF_ROW "proof"
 
@@ -31,6 +32,7 @@ G_BEGIN_DECLS
  * @local_votes: what this node asks of itself
  * @early: of GTask: what was asked for before the store was read
  * @watches: calls that wait for a key to change
+ * @merged_prefix: (nullable): of the keys that @merge is for
  * @proof: (nullable): that this epoch was decided on
  * @reports: (element-type InfPeerId InfDhtReport): what others say about themselves
  * @exchanging: (element-type InfPeerId): those that were sent news and have not answered
@@ -66,6 +68,8 @@ struct _InfDht
   gboolean is_voting;
   GPtrArray *early;
   GPtrArray *watches;
+  const char *merged_prefix;
+  InfDhtMergeFunc merge;
 
   InfDhtPlanner *planner;
   InfDhtProof *proof;
@@ -104,5 +108,10 @@ void inf_dht_news_stop (InfDht *dht);
 gboolean inf_dht_news_load (InfDht *dht, GBytes *row, GError **error);
 void inf_dht_news_exchange (InfDht *dht, const InfPeerId *peer);
 void inf_dht_news_ask_around (InfDht *dht);
+GArray *inf_dht_news_list_reports (InfDht *dht);
+void inf_dht_news_force (InfDht *dht, const InfDhtEpoch *epoch);
+
+/* inf-dht-listing.c */
+void inf_dht_listing_answer (InfLinkCall *call, gpointer dht);
 
 G_END_DECLS

@@ -21,6 +21,8 @@
 #define CEILING_STEP (1 << 16)
 /* A number this far ahead of all that was met is no other node's honest count. */
 #define MAX_LEAP (G_GUINT64_CONSTANT (1) << 40)
+/* After a forced epoch, versions go on above those that may have been lost. */
+#define FORCED_LEAP (1 << 30)
 #define MAX_BARE_PROMISES 8192
 #define PAGE_SIZE_BYTES (256 * 1024)
 /* Late enough that deletions are dropped in peace, not while the key is in use. */
@@ -607,7 +609,8 @@ copy_shard (InfDhtReplica *self, const InfDhtRequest *request, InfDhtReply *ret)
 {
   const Shard *shard = &self->shards[request->shard];
 
-  if (!shard->is_ready && !shard->was_ready)
+  ret->is_leftover = !shard->is_ready && !shard->was_ready;
+  if (ret->is_leftover && !inf_dht_epoch_is_forced (&self->epoch))
     return INF_DHT_NOT_READY;
   ret->is_whole = shard->is_ready;
   if (request->number != 0 && inf_dht_replica_get_digest (self, request->shard) == request->number)
@@ -706,24 +709,36 @@ drop_all (InfDhtReplica *self, Shard *shard)
 gboolean
 inf_dht_replica_adopt (InfDhtReplica *replica, const InfDhtEpoch *epoch)
 {
-  gboolean is_next = epoch->number == replica->epoch.number + 1;
+  gboolean is_survivor
+      = inf_dht_epoch_is_forced (epoch) && is_among (replica, epoch->former, epoch->n_former);
+  gboolean is_next = epoch->number == replica->epoch.number + 1 || is_survivor;
 
   if (epoch->number <= replica->epoch.number)
     return FALSE;
   replica->epoch = *epoch;
+  if (is_survivor)
+    inf_dht_replica_see_number (replica, replica->clock + FORCED_LEAP);
   for (guint i = 0; i < INF_DHT_N_SHARDS; i++)
     {
       Shard *shard = &replica->shards[i];
       /* Who has slept through an epoch does not know what it has missed. */
       shard->was_ready = is_next && shard->is_ready;
-      shard->is_ready = shard->was_ready && have_same_owners (epoch, i);
-      if (!shard->was_ready)
+      shard->is_ready = shard->was_ready && !is_survivor && have_same_owners (epoch, i);
+      if (!shard->was_ready && !is_survivor)
         drop_all (replica, shard);
     }
   drop_all (replica, &replica->shards[INF_DHT_N_SHARDS]);
   replica->shards[INF_DHT_N_SHARDS].is_ready = is_among (replica, epoch->members, epoch->n_members);
   save_epoch (replica);
   return TRUE;
+}
+
+/* Drops what it has of @shard, unless it owned that in the epoch before. */
+void
+inf_dht_replica_drop_leftovers (InfDhtReplica *replica, guint shard)
+{
+  if (!replica->shards[shard].was_ready)
+    drop_all (replica, &replica->shards[shard]);
 }
 
 static gboolean
@@ -860,4 +875,61 @@ inf_dht_replica_peek (const InfDhtReplica *replica, const char *key, InfDhtState
     return FALSE;
   inf_dht_state_copy (ret, &reg->state);
   return TRUE;
+}
+
+/* Returns: how far this node has got in its epoch */
+InfDhtReport
+inf_dht_replica_make_report (const InfDhtReplica *replica)
+{
+  InfDhtReport report
+      = { .id = replica->self, .epoch = replica->epoch.number, .store = replica->store };
+
+  for (guint i = 0; i < INF_DHT_N_SHARDS; i++)
+    if (replica->shards[i].is_ready)
+      report.ready[i / 8] |= (guint8)(1 << i % 8);
+  return report;
+}
+
+static void
+add_cursor (GTree *cursors, GTreeNode *node, const char *prefix)
+{
+  if (node && g_str_has_prefix (g_tree_node_key (node), prefix))
+    g_tree_insert (cursors, g_tree_node_key (node), node);
+}
+
+/**
+ * inf_dht_replica_list:
+ * @replica: a replica
+ * @prefix: what the keys begin with
+ * @after: they come after this
+ *
+ * Returns: (transfer full): the first of them in the shards that it is ready for, deletions too
+ */
+InfDhtPage *
+inf_dht_replica_list (const InfDhtReplica *replica, const char *prefix, const char *after)
+{
+  g_autoptr (GTree) cursors = g_tree_new_with_data (compare_keys, NULL); /* each shard's next key */
+  InfDhtPage *page = inf_dht_page_new ();
+
+  for (guint i = 0; i < INF_DHT_N_SHARDS; i++)
+    {
+      GTree *registers = replica->shards[i].registers;
+      if (replica->shards[i].is_ready)
+        add_cursor (cursors,
+                    strcmp (after, prefix) < 0 ? g_tree_lower_bound (registers, prefix)
+                                               : g_tree_upper_bound (registers, after),
+                    prefix);
+    }
+  while (g_tree_nnodes (cursors) > 0 && !page->next)
+    {
+      GTreeNode *node = g_tree_node_value (g_tree_node_first (cursors));
+      const Register *reg = g_tree_node_value (node);
+
+      if (reg->accepted)
+        inf_dht_page_append (page, reg->key, reg->accepted,
+                             reg->state.item ? reg->state.version : 0);
+      g_tree_remove (cursors, reg->key);
+      add_cursor (cursors, g_tree_node_next (node), prefix);
+    }
+  return page;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/table/inf-dht-message.h"
+#include "discovery/table/inf-dht-page.h"
 
 #include <glib.h>
 
@@ -50,6 +51,9 @@ gboolean inf_dht_replica_is_ready (const InfDhtReplica *replica, guint shard);
 guint64 inf_dht_replica_get_used_bytes (const InfDhtReplica *replica, const InfPeerId *writer);
 guint inf_dht_replica_count_keys (const InfDhtReplica *replica);
 gboolean inf_dht_replica_peek (const InfDhtReplica *replica, const char *key, InfDhtState *ret);
+InfDhtPage *inf_dht_replica_list (const InfDhtReplica *replica, const char *prefix,
+                                  const char *after);
+InfDhtReport inf_dht_replica_make_report (const InfDhtReplica *replica);
 
 gboolean inf_dht_replica_adopt (InfDhtReplica *replica, const InfDhtEpoch *epoch);
 void inf_dht_replica_see_number (InfDhtReplica *replica, guint64 number);
@@ -61,6 +65,7 @@ guint64 inf_dht_replica_answer (InfDhtReplica *replica, const InfPeerId *asker,
 /* Taking a shard over */
 gboolean inf_dht_replica_was_ready (const InfDhtReplica *replica, guint shard);
 guint64 inf_dht_replica_get_digest (const InfDhtReplica *replica, guint shard);
+void inf_dht_replica_drop_leftovers (InfDhtReplica *replica, guint shard);
 void inf_dht_replica_take_over (InfDhtReplica *replica, guint shard, GHashTable *rows,
                                 guint64 clock, gint64 now_us);
 

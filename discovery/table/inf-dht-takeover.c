@@ -8,7 +8,11 @@
  *   an owner that is ready in this epoch              → ready
  *
  * Former owners answer only once they are in the new epoch too, and so have stopped voting in the
- * old one. */
+ * old one.
+ *
+ * A forced epoch has no majority to take over from, so all who are left are asked. What they still
+ * have from earlier epochs counts only where none of them owned the shard: it may have keys that
+ * were deleted since. */
 
 /* So that moving does not hold up those who use the table. */
 #define MAX_AT_A_TIME 4
@@ -17,15 +21,18 @@
 typedef struct
 {
   guint shard;
-  InfPeerId sources[2 * INF_DHT_MAX_OWNERS];
+  InfPeerId sources[INF_DHT_MAX_MEMBERS + INF_DHT_MAX_OWNERS];
   guint n_sources;
   guint n_former; /* the first sources; this node is not among them */
-  guint n_needed; /* how many of them make a majority, this node's own part counted */
+  guint n_needed; /* how many of them it takes */
   guint source;   /* who is asked now */
   guint n_done;
   gboolean is_whole;
   char *after;
-  GHashTable *rows; /* key → InfDhtRow, the latest */
+  GHashTable *rows;      /* key → InfDhtRow, the latest */
+  GHashTable *leftovers; /* the same, of sources that did not own the shard */
+  gboolean is_leftover;  /* what this source has */
+  gboolean has_owner;    /* among the sources so far */
   guint64 clock;
   guint step;
   gint64 retry_us; /* 0 while somebody is asked */
@@ -46,6 +53,7 @@ static void
 takeover_free (Takeover *takeover)
 {
   g_hash_table_unref (takeover->rows);
+  g_hash_table_unref (takeover->leftovers);
   g_free (takeover->after);
   g_free (takeover);
 }
@@ -118,7 +126,7 @@ begin_source (InfDhtTakeovers *self, Takeover *takeover, guint source, gint64 no
       return;
     }
   /* Nobody else is left to ask: all over again, a little later. */
-  takeover->n_done = inf_dht_replica_was_ready (self->replica, takeover->shard);
+  takeover->n_done = 0;
   takeover->retry_us = now_us + RETRY_US;
   self->port.wake_at (takeover->retry_us, self->user_data);
 }
@@ -126,8 +134,11 @@ begin_source (InfDhtTakeovers *self, Takeover *takeover, guint source, gint64 no
 static void
 finish (InfDhtTakeovers *self, Takeover *takeover, gint64 now_us)
 {
-  inf_dht_replica_take_over (self->replica, takeover->shard, takeover->rows, takeover->clock,
-                             now_us);
+  if (takeover->has_owner)
+    inf_dht_replica_drop_leftovers (self->replica, takeover->shard);
+  inf_dht_replica_take_over (self->replica, takeover->shard,
+                             takeover->has_owner ? takeover->rows : takeover->leftovers,
+                             takeover->clock, now_us);
   g_hash_table_remove (self->running, GUINT_TO_POINTER (takeover->shard));
 }
 
@@ -142,14 +153,23 @@ begin_shard (InfDhtTakeovers *self, guint shard, gint64 now_us)
   takeover->shard = shard;
   takeover->rows
       = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)inf_dht_row_free);
-  takeover->n_needed = n / 2 + 1;
-  add_sources (takeover, &self->self, owners, n);
+  takeover->leftovers = g_hash_table_new_similar (takeover->rows);
+  takeover->has_owner = inf_dht_replica_was_ready (self->replica, shard);
+  if (inf_dht_epoch_is_forced (epoch))
+    {
+      add_sources (takeover, &self->self, epoch->former, epoch->n_former);
+      takeover->n_needed = takeover->n_sources;
+    }
+  else
+    {
+      add_sources (takeover, &self->self, owners, n);
+      takeover->n_needed = n / 2 + (takeover->has_owner ? 0 : 1);
+    }
   takeover->n_former = takeover->n_sources;
   n = inf_dht_owners_of (epoch->members, epoch->n_members, shard, owners);
   add_sources (takeover, &self->self, owners, n);
-  takeover->n_done = inf_dht_replica_was_ready (self->replica, shard);
   g_hash_table_insert (self->running, GUINT_TO_POINTER (shard), takeover);
-  if (takeover->n_done >= takeover->n_needed)
+  if (takeover->n_needed == 0)
     finish (self, takeover, now_us);
   else
     begin_source (self, takeover, 0, now_us);
@@ -190,13 +210,15 @@ inf_dht_takeovers_wake (InfDhtTakeovers *takeovers, gint64 now_us)
       Takeover *takeover = l->data;
       if (takeover->retry_us && takeover->retry_us <= now_us)
         begin_source (takeovers, takeover, 0, now_us);
+      else if (takeover->retry_us)
+        takeovers->port.wake_at (takeover->retry_us, takeovers->user_data);
     }
 }
 
 static void
-merge_row (Takeover *takeover, const InfDhtRow *row)
+merge_row (GHashTable *rows, const InfDhtRow *row)
 {
-  const InfDhtRow *known = g_hash_table_lookup (takeover->rows, row->key);
+  const InfDhtRow *known = g_hash_table_lookup (rows, row->key);
   InfDhtRow *copy;
 
   if (known && known->accepted >= row->accepted)
@@ -205,7 +227,7 @@ merge_row (Takeover *takeover, const InfDhtRow *row)
   copy->key = g_strdup (row->key);
   copy->accepted = row->accepted;
   inf_dht_state_copy (&copy->state, &row->state);
-  g_hash_table_replace (takeover->rows, copy->key, copy);
+  g_hash_table_replace (rows, copy->key, copy);
 }
 
 static void
@@ -213,8 +235,11 @@ take_page (InfDhtTakeovers *self, Takeover *takeover, const InfDhtReply *reply, 
 {
   guint n_rows = reply->rows ? reply->rows->len : 0;
 
+  if (!*takeover->after)
+    takeover->is_leftover = reply->is_leftover;
+  takeover->has_owner |= !takeover->is_leftover;
   for (guint i = 0; i < n_rows; i++)
-    merge_row (takeover, reply->rows->pdata[i]);
+    merge_row (takeover->is_leftover ? takeover->leftovers : takeover->rows, reply->rows->pdata[i]);
   takeover->clock = MAX (takeover->clock, reply->clock);
   takeover->is_whole &= reply->is_whole;
   if (!reply->is_last && n_rows > 0)

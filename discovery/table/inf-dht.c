@@ -604,6 +604,8 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, cons
 
   inf_links_add_method (links, INF_DHT_METHOD_VOTE, INF_LINK_METHOD_MEMBERS, on_vote_asked,
                         inf_dht_ref (dht), (GDestroyNotify)inf_dht_unref);
+  inf_links_add_method (links, INF_DHT_METHOD_LIST, INF_LINK_METHOD_MEMBERS, inf_dht_listing_answer,
+                        inf_dht_ref (dht), (GDestroyNotify)inf_dht_unref);
   inf_dht_orders_start (dht);
   return dht;
 }

@@ -4,6 +4,7 @@
 #include "discovery/identity/inf-membership.h"
 #include "discovery/link/inf-links.h"
 #include "discovery/table/inf-dht-item.h"
+#include "discovery/table/inf-dht-page.h"
 
 #include <gio/gio.h>
 
@@ -22,11 +23,13 @@ typedef struct _InfDht InfDht;
  * InfDhtEntry:
  * @version: greater with each change of the key; 0 when it never was, or long ago
  * @item: what it has; the value is %NULL when that is nothing
+ * @is_stale: whether this is one node's own copy, which may be old
  */
 typedef struct
 {
   guint64 version;
   InfDhtItem item;
+  gboolean is_stale;
 } InfDhtEntry;
 
 void inf_dht_entry_clear (InfDhtEntry *entry);
@@ -52,9 +55,23 @@ typedef struct
   guint64 used_bytes;
 } InfDhtStats;
 
+/**
+ * InfDhtMergeFunc:
+ * @key: a key
+ * @writer: who puts something there
+ * @kept: (nullable): what it has
+ * @offered: what is put
+ * @error: why that is refused
+ *
+ * Returns: (transfer full) (nullable): what it is to have
+ */
+typedef GBytes *(*InfDhtMergeFunc) (const char *key, const InfPeerId *writer, GBytes *kept,
+                                    GBytes *offered, GError **error);
+
 InfDht *inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
                      const char *state_dir);
 void inf_dht_stop (InfDht *dht);
+void inf_dht_set_merge (InfDht *dht, const char *prefix, InfDhtMergeFunc merge);
 
 /* Where @if_version is given, the key must have that version; 0: nothing. */
 void inf_dht_get_async (InfDht *dht, const char *key, gboolean may_be_old,
@@ -69,6 +86,14 @@ void inf_dht_delete_async (InfDht *dht, const char *key, const guint64 *if_versi
 void inf_dht_watch_async (InfDht *dht, const char *key, guint64 version, GCancellable *cancellable,
                           GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_dht_finish (GAsyncResult *result, InfDhtEntry *ret, GError **error);
+
+void inf_dht_list_async (InfDht *dht, const char *prefix, const char *after,
+                         GAsyncReadyCallback callback, gpointer user_data);
+InfDhtPage *inf_dht_list_finish (GAsyncResult *result, GError **error);
+
+void inf_dht_recover_async (InfDht *dht, gboolean is_meant, GAsyncReadyCallback callback,
+                            gpointer user_data);
+InfDhtRecovery *inf_dht_recover_finish (GAsyncResult *result, GError **error);
 
 guint inf_dht_find_owners (InfDht *dht, const char *key, InfPeerId ret_owners[3]);
 void inf_dht_get_stats (InfDht *dht, InfDhtStats *ret);

@@ -43,6 +43,28 @@ inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **
   return NULL;
 }
 
+/**
+ * inf_ledger_dup_last_entry:
+ * @ledger: a ledger
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_CORRUPT, #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the newest entry, as it was signed
+ */
+GBytes *
+inf_ledger_dup_last_entry (InfLedger *ledger, GError **error)
+{
+  g_autoptr (InfDbStatement) statement = inf_db_prepare (
+      ledger->db, "SELECT statement FROM entries ORDER BY number DESC LIMIT 1", error);
+  gboolean found;
+
+  if (!statement || !inf_db_step (ledger->db, statement, &found, error))
+    return NULL;
+  GBytes *entry = found ? inf_db_get_bytes (statement, 0) : NULL;
+  if (!entry)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "ledger %s has no entry", ledger->path);
+  return entry;
+}
+
 /* The chain as it is replayed: what all entries so far come to. */
 typedef struct
 {

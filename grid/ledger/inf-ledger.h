@@ -122,6 +122,7 @@ gboolean inf_ledger_get_closed_earned (InfLedger *ledger, const guint8 *lease_id
 GPtrArray *inf_ledger_list_claims (InfLedger *ledger, GError **error);
 
 GArray *inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **error);
+GBytes *inf_ledger_dup_last_entry (InfLedger *ledger, GError **error);
 gboolean inf_ledger_verify (InfLedger *ledger, GError **error);
 
 void inf_ledger_escrow_free (InfLedgerEscrow *escrow);

@@ -1,4 +1,5 @@
 grid_ledger_lib = static_library('inf-grid-ledger',
+  'inf-account-head.c',
   'inf-account.c',
   'inf-entry.c',
   'inf-ledger-claim.c',

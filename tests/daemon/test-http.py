@@ -312,6 +312,32 @@ def test_table(node):
     node.must_fail(404, "GET", path)
 
 
+def test_table_by_etags(node):
+    path, typed = "/api/table/user/tagged", {"Content_Type": "application/octet-stream"}
+    first = node.call("PUT", path, b"1", If_None_Match="*", **typed)[1]["ETag"]
+    node.must_fail(412, "PUT", path, b"2", If_None_Match="*", **typed)
+    assert node.call("GET", path, If_None_Match=first)[0] == 304
+    second = node.call("PUT", path, b"2", If_Match=first, **typed)[1]["ETag"]
+    assert node.get(path, If_None_Match=first)["value"] == "2"
+    node.must_fail(412, "DELETE", path, If_Match=first)
+    for odd in ("*", "", "7", f"W/{second}", f"{first}, {second}"):
+        node.must_fail(400, "DELETE", path, If_Match=odd)
+    assert node.call("DELETE", path, If_Match=second)[0] == 204
+
+
+def test_table_by_prefix(node):
+    """More keys than one answer has."""
+    keys = [f"user/many/{i:04}" for i in range(1010)]
+    with concurrent.futures.ThreadPoolExecutor(32) as pool:
+        list(pool.map(lambda key: node.put(f"/api/table/{key}", b""), ["user/many", "user/manz", *keys]))
+    node.call("DELETE", f"/api/table/{keys.pop(5)}")
+    first = node.get("/api/table/keys?prefix=user/many/")
+    second = node.get(f"/api/table/keys?prefix=user/many/&after={first['next']}")
+    assert [each["key"] for each in first["keys"] + second["keys"]] == keys and not second["next"]
+    assert node.run("table", "list", "--quiet", "user/many/").split() == keys
+    node.must_fail(413, "GET", f"/api/table/keys?prefix={'a' * 2000}")
+
+
 class Guest(http.server.BaseHTTPRequestHandler):
     """A node that isn't Infinity: all that it has to do is live."""
 
@@ -415,7 +441,8 @@ def test_guests_never_end(node):
 
 
 TESTS = (test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
-         test_foreign_pages, test_cookie, test_node_token, test_resources, test_table, test_guests,
+         test_foreign_pages, test_cookie, test_node_token, test_resources, test_table,
+         test_table_by_etags, test_table_by_prefix, test_guests,
          test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
          test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_a_file_shrinks)
 

@@ -5,6 +5,7 @@
 
 /* The table while machines come, go and die, their disks are full and their clocks wrong. */
 
+#define FORCED_EPOCH 1000000
 #define N_KEYS 8
 #define MORE_WRITES 20
 #define CLOCK_AHEAD_S 7200
@@ -44,13 +45,67 @@ test_a_minority_changes_nothing (void)
   grid_refused (grid, 3, "1 of the 3 owners", "oak", "put", "user/a", "2", NULL);
   grid_refused (grid, 3, "1 of the 3 owners", "oak", "get", "user/a", NULL);
   /* what it has itself can be read all the same */
-  grid_must (grid, "oak", "get", "--local", "user/a", NULL);
+  g_autoptr (GridResult) local = grid_call (grid, "oak", "get", "--local", "user/a", NULL);
+  g_assert_cmpstr (local->out, ==, "1");
+  g_assert_nonnull (strstr (local->err, "may be stale"));
 
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_assert_value (grid, "oak", "user/a", "1");
   grid_must (grid, "oak", "put", "user/a", "2", NULL);
   grid_assert_value (grid, "elm", "user/a", "2");
+}
+
+static void
+assert_keys (Grid *grid, const char *host, const char *lines)
+{
+  g_autoptr (GridResult) result = grid_call (grid, host, "table", "list", "--quiet", "user/", NULL);
+
+  g_assert_cmpstr (result->out, ==, lines);
+}
+
+static gboolean
+are_all_taken_in_again (gpointer grid)
+{
+  for (guint i = 1; i <= 3; i++)
+    {
+      g_autoptr (JsonNode) stats = grid_json (grid, grid_host (grid, i), "table", "stats", NULL);
+      if (grid_number (stats, "epoch") <= FORCED_EPOCH)
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* Those who were given up do return, as a majority of the epoch that they know. */
+static void
+test_the_founder_goes_on_alone (void)
+{
+  g_autoptr (Grid) grid = grid_table_start ();
+
+  grid_signal_node (grid, "ash", SIGKILL);
+  grid_await_peer_state (grid, "oak", "ash", "dead");
+  grid_must (grid, "oak", "put", "user/a", "1", NULL);
+  grid_must (grid, "oak", "put", "user/b", "1", NULL);
+  assert_keys (grid, "elm", "user/a\nuser/b\n");
+  grid_refused (grid, 1, "only the grid's founder", "elm", "table", "recover", "--force", NULL);
+  grid_refused (grid, 1, "needs no recovery", "oak", "table", "recover", "--force", NULL);
+
+  grid_signal_node (grid, "elm", SIGKILL);
+  grid_await_peer_state (grid, "oak", "elm", "dead");
+  grid_refused (grid, 1, "256 may lose their last changes, and 0 all", "oak", "table", "recover",
+                NULL);
+  grid_refused (grid, 3, "1 of the 3 nodes", "oak", "table", "list", NULL);
+  grid_must (grid, "oak", "table", "recover", "--force", NULL);
+  grid_assert_value (grid, "oak", "user/a", "1");
+  grid_must (grid, "oak", "put", "user/a", "2", NULL);
+  grid_must (grid, "oak", "del", "user/b", NULL);
+
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  grid_poll (are_all_taken_in_again, grid, GRID_TIMEOUT_MS, "three keep the table again");
+  grid_table_await (grid, "elm", 3);
+  grid_assert_value (grid, "elm", "user/a", "2");
+  assert_keys (grid, "ash", "user/a\n");
 }
 
 /* A machine that writes all the time. It prints a line for each write that was acknowledged: the
@@ -193,6 +248,20 @@ test_one_disk_is_full (void)
   check_written (grid, "oak", "oak");
 }
 
+/* Of two machines, the founder keeps the table alone. */
+static void
+test_an_owner_forges_a_value (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_must (grid, "elm", "put", "user/a", "the truth", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  must_sh (grid, "oak", "LC_ALL=C sed -i 's/the truth/a big lie/g' $INFINITY_HOME/table-*.db");
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  grid_await_peer_state (grid, "elm", "oak", "alive");
+  grid_refused (grid, 1, "was not signed", "elm", "get", "user/a", NULL);
+}
+
 /* Of a machine whose clock is two hours ahead */
 static void
 test_clocks_differ (void)
@@ -230,6 +299,8 @@ add_tests (void)
 {
   g_test_add_func ("/system/table/comes-back", test_a_host_dies_and_comes_back);
   g_test_add_func ("/system/table/minority", test_a_minority_changes_nothing);
+  g_test_add_func ("/system/table/recovery", test_the_founder_goes_on_alone);
+  g_test_add_func ("/system/table/forged", test_an_owner_forges_a_value);
   g_test_add_func ("/system/table/under-load", test_machines_join_and_leave_under_load);
   g_test_add_func ("/system/table/full-disk", test_one_disk_is_full);
   g_test_add_func ("/system/table/clocks", test_clocks_differ);

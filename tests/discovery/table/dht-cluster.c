@@ -36,7 +36,7 @@ typedef struct
   GQueue held; /* Message, replies that wait for the disk */
   InfDhtReplica *replica;
   InfDhtCore *core;
-  gint64 wake_us;
+  gint64 wake_us; /* its one alarm, as a real node has it; 0: not set */
 } Node;
 
 typedef struct
@@ -207,6 +207,9 @@ wake_at (gint64 time_us, gpointer user_data)
 {
   Node *node = user_data;
 
+  if (node->wake_us && node->wake_us <= time_us)
+    return;
+  node->wake_us = time_us;
   push (MAX (time_us - cluster->now_us, 0), EVENT_WAKE, node->life, index_of (&node->id), NULL);
 }
 
@@ -236,6 +239,7 @@ start_node (Node *node)
   gpointer name, row;
 
   node->is_up = TRUE;
+  node->wake_us = 0;
   g_clear_pointer (&node->backup, g_hash_table_unref);
   node->backup = copy_disk (node->disk);
   node->replica
@@ -586,8 +590,12 @@ on_event (const InfEvent *event)
         on_saved (node);
       break;
     case EVENT_WAKE:
-      if (is_current)
-        inf_dht_core_wake (node->core, cluster->now_us);
+      if (!is_current || node->wake_us > cluster->now_us)
+        break;
+      node->wake_us = 0;
+      inf_dht_core_wake (node->core, cluster->now_us);
+      /* else nothing would expire any more */
+      g_assert_cmpint (node->wake_us, >, 0);
       break;
     case EVENT_EPOCH:
       if (node->is_up)

@@ -11,3 +11,7 @@ test('inf-dht',
   executable('test-inf-dht', 'test-inf-dht.c',
     link_with: link_fixture, dependencies: [table_dep, ssh_dep]),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+
+test('inf-dht-recovery',
+  executable('test-inf-dht-recovery', 'test-inf-dht-recovery.c', dependencies: table_dep),
+  suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)

@@ -213,6 +213,65 @@ test_a_member_writes_in_its_own_name_only (Fixture *fixture, gconstpointer unuse
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
+static void
+test_a_reader_checks_whose_key_it_is (void)
+{
+  g_autoptr (InfKeypair) owner = inf_keypair_generate ();
+  g_autoptr (GBytes) value = g_bytes_new ("1", 1);
+  g_autoptr (GBytes) made_up = inf_dht_item_sign (owner, "peer/another/a", value, 0, 0);
+  g_autoptr (GError) error = NULL;
+  InfDhtItem item;
+
+  g_assert_false (inf_dht_item_open (&item, "peer/another/a", made_up, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+}
+
+static GBytes *
+count_puts (const char *key, const InfPeerId *writer, GBytes *kept, GBytes *offered, GError **error)
+{
+  gsize n = 1 + (kept ? g_bytes_get_size (kept) : 0);
+
+  return g_bytes_new_take (g_strnfill (n, '|'), n);
+}
+
+static void
+test_owners_merge_every_put (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (GBytes) value = g_bytes_new ("1", 1);
+  g_autoptr (GError) error = NULL;
+  InfDhtEntry entry;
+  Waiter waiters[5] = { 0 };
+
+  inf_dht_set_merge (fixture->dht, "count/", count_puts);
+  for (guint i = 0; i < G_N_ELEMENTS (waiters); i++)
+    inf_dht_put_async (fixture->dht, "count/a", value, 0, NULL, NULL, on_result, &waiters[i]);
+  for (guint i = 0; i < G_N_ELEMENTS (waiters); i++)
+    g_assert_true (finish (&waiters[i], &entry, NULL));
+  inf_dht_delete_async (fixture->dht, "count/a", NULL, NULL, on_result, &waiters[0]);
+  finish (&waiters[0], &entry, &error);
+  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
+  g_autofree char *text = get (fixture, "count/a", NULL);
+  g_assert_cmpstr (text, ==, "|||||");
+}
+
+static void
+test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
+{
+  g_autofree char *text = g_strnfill (INF_DHT_VALUE_MAX_BYTES, 'x');
+  g_autoptr (GError) error = NULL;
+  guint n_tried = 0;
+
+  while (!error && n_tried < 300)
+    {
+      g_autofree char *key = g_strdup_printf ("user/%u", n_tried++);
+      put (fixture, key, text, &error);
+    }
+  g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+  g_assert_cmpuint (n_tried, ==, 256);
+  g_assert_cmpint (order (fixture, "user/a", fixture->member->keypair, "user/a", NULL), ==,
+                   INF_DHT_DONE);
+}
+
 /* An owner can write into its own store what it likes. */
 static void
 forge (Fixture *fixture)
@@ -271,6 +330,9 @@ main (int argc, char **argv)
   ADD ("/table/watch", test_a_watch_ends_with_the_next_change);
   ADD ("/table/large", test_a_large_value_is_refused);
   ADD ("/table/own-name", test_a_member_writes_in_its_own_name_only);
+  ADD ("/table/merge", test_owners_merge_every_put);
+  ADD ("/table/quota", test_a_member_has_a_quota);
+  g_test_add_func ("/table/whose-key", test_a_reader_checks_whose_key_it_is);
   ADD ("/table/forged", test_a_forged_value_is_found_out);
   return g_test_run ();
 }

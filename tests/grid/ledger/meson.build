@@ -1,5 +1,6 @@
 foreach name : [
   'inf-account',
+  'inf-account-head',
   'inf-entry',
   'inf-ledger',
 ]

@@ -1,0 +1,110 @@
+"""What bench-table.py runs in the hosts of its lab: `table_clients.py FUNCTION ARGUMENT…` prints what that returns, as JSON."""
+
+import itertools
+import json
+import signal
+import socket
+import statistics
+import sys
+import time
+
+import bare_bus
+
+from gi.repository import GLib
+
+VALUE = bytes(100)
+OPENDHT_PORT = 4222
+
+
+def median_s(ask, requests, check):
+    times = []
+    for request in requests:
+        began = time.monotonic()
+        answer = ask(request)
+        times.append(time.monotonic() - began)
+        assert check(answer), answer
+    return statistics.median(times)
+
+
+def keys_owned_elsewhere(host, n_keys):
+    bus = bare_bus.Connection()
+
+    def is_elsewhere(key):
+        owners, = bare_bus.decode(bus.call(bare_bus.encode("Table1", "Where", GLib.Variant("(s)", (key,)))))
+        return all(owner["name"] != host for owner in owners)
+
+    return list(itertools.islice(filter(is_elsewhere, (f"user/{host}/{i}" for i in itertools.count())), int(n_keys)))
+
+
+def through_socket(*keys):
+    bus = bare_bus.Connection()
+
+    def time_method(method, signature, *value):
+        requests = [bare_bus.encode("Table1", method, GLib.Variant(signature, (key, *value, {}))) for key in keys]
+        return median_s(bus.call, requests, lambda reply: bare_bus.decode(reply) is not None)
+
+    return {"put": time_method("Put", "(saya{sv})", VALUE), "get": time_method("Get", "(sa{sv})"),
+            "del": time_method("Delete", "(sa{sv})")}
+
+
+def etcd(address, *keys):
+    """Puts by bare gRPC (RFC 9113), since a library in Python would take longer than etcd does."""
+    data, headers, settings, window_update, end_stream, end_headers = 0, 1, 4, 8, 1, 4
+
+    def frame(kind, flags, stream, payload=b""):
+        return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+    def sized(text):
+        return bytes([len(text)]) + text
+
+    def encode(stream, key):
+        fields = {b":method": b"POST", b":scheme": b"http", b":path": b"/etcdserverpb.KV/Put", b":authority": b"etcd",
+                  b"content-type": b"application/grpc"}
+        message = b"\x0a" + sized(key.encode()) + b"\x12" + sized(VALUE)
+        return (frame(headers, end_headers, stream, b"".join(b"\0" + sized(name) + sized(text) for name, text in fields.items()))
+                + frame(data, end_stream, stream, len(message).to_bytes(5, "big") + message))
+
+    def ask(request):
+        """Whether there is an answer: a refusal has headers alone."""
+        server.sendall(request)
+        has_data = False
+        while True:
+            head = answers.read(9)
+            answers.read(int.from_bytes(head[:3], "big"))
+            has_data |= head[3] == data
+            if head[3] == headers and head[4] & end_stream:
+                return has_data
+
+    server = socket.create_connection((address, 2379), timeout=30)
+    server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    answers = server.makefile("rb")
+    server.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, 0, 0) + frame(window_update, 0, 0, b"\x40\0\0\0"))
+    return median_s(ask, [encode(2 * i + 1, key) for i, key in enumerate(keys)], bool)
+
+
+def start_opendht():
+    import opendht
+    config, node = opendht.DhtConfig(), opendht.DhtRunner()
+    config.setRateLimit(-1, -1)
+    node.run(port=OPENDHT_PORT, config=config)
+    return opendht, node
+
+
+def serve_opendht():
+    _running = start_opendht()
+    print("ready", flush=True)
+    signal.pause()
+
+
+def ask_opendht(address, *keys):
+    opendht, node = start_opendht()
+    node.bootstrap(address, str(OPENDHT_PORT))
+    hashes = [opendht.InfoHash.get(key) for key in keys]
+    node.get(hashes[0])  # returns once the other is known
+    times = {"put": median_s(lambda key: node.put(key, opendht.Value(VALUE)), hashes, bool), "get": median_s(node.get, hashes, bool)}
+    node.join()
+    return times
+
+
+if __name__ == "__main__":
+    print(json.dumps(globals()[sys.argv[1]](*sys.argv[2:])))
