@@ -365,6 +365,8 @@ look (gpointer user_data)
   if (self->error)
     return G_SOURCE_CONTINUE;
   self->n_looks++;
+  /* Not every change of an address is signalled. */
+  g_hash_table_remove_all (self->peers);
   if (!self->has_heard)
     inf_dht_news_ask_around (self);
   if (is_founder && get_epoch (self)->number == 1 && !inf_dht_replica_is_ready (self->replica, 0)

@@ -18,6 +18,7 @@ G_BEGIN_DECLS
 
 /**
  * InfDht:
+ * @peers: (element-type InfPeerId InfPeerInfo): what gossip said of some, until that changes
  * @cancellable: ends what is under way to peers when the table stops
  * @replica: %NULL until the store is read
  * @core: likewise
@@ -45,6 +46,7 @@ struct _InfDht
   grefcount ref_count;
   InfLinks *links;
   InfGossip *gossip;
+  GHashTable *peers;
   InfKeypair *keypair;
   InfGrid *grid;
   InfPeerId founder;

@@ -60,6 +60,7 @@ inf_dht_unref (InfDht *dht)
   g_clear_error (&dht->error);
   g_object_unref (dht->cancellable);
   g_clear_pointer (&dht->early, g_ptr_array_unref);
+  g_hash_table_unref (dht->peers);
   g_hash_table_unref (dht->backlog);
   g_clear_pointer (&dht->watches, g_ptr_array_unref);
   inf_keypair_unref (dht->keypair);
@@ -74,13 +75,31 @@ inf_dht_get_self (const InfDht *dht)
   return inf_keypair_get_peer_id (dht->keypair);
 }
 
+/* Gossip unpacks a whole record each time that it is asked, and every order asks several times.
+ * Returns: (transfer none) (nullable): what it knows of @peer */
+static const InfPeerInfo *
+look_up_peer (InfDht *self, const InfPeerId *peer)
+{
+  InfPeerInfo *info = g_hash_table_lookup (self->peers, peer);
+
+  if (!info && (info = inf_gossip_lookup (self->gossip, peer)))
+    g_hash_table_insert (self->peers, &info->id, info);
+  return info;
+}
+
+static void
+forget_peer (InfGossip *gossip, const InfPeerId *peer, InfDht *self)
+{
+  g_hash_table_remove (self->peers, peer);
+}
+
 /* Returns: (transfer full): where a peer may be reached; without an address where gossip has none,
  *   which is enough where there is a link */
 InfEndpoint *
 inf_dht_find_endpoint (InfDht *dht, const InfPeerId *peer)
 {
   static const char *const nowhere[] = { NULL };
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (dht->gossip, peer);
+  const InfPeerInfo *info = look_up_peer (dht, peer);
 
   return inf_endpoint_new (peer, info ? (const char *const *)info->addresses : nowhere);
 }
@@ -88,11 +107,9 @@ inf_dht_find_endpoint (InfDht *dht, const InfPeerId *peer)
 gboolean
 inf_dht_is_there (InfDht *dht, const InfPeerId *peer)
 {
-  g_autoptr (InfPeerInfo) info = NULL;
-
   if (inf_peer_id_equal (peer, inf_dht_get_self (dht)))
     return TRUE;
-  info = inf_gossip_lookup (dht->gossip, peer);
+  const InfPeerInfo *info = look_up_peer (dht, peer);
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
@@ -576,12 +593,18 @@ draw_number (void)
 InfDht *
 inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, const char *state_dir)
 {
+  static const char *const peer_signals[]
+      = { "peer-joined", "peer-changed", "peer-dead", "peer-left" };
   InfDht *dht = g_new0 (InfDht, 1);
   Store *store = g_new0 (Store, 1);
 
   g_ref_count_init (&dht->ref_count);
   dht->links = links;
   dht->gossip = gossip;
+  dht->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
+                                      (GDestroyNotify)inf_peer_info_unref);
+  for (guint i = 0; i < G_N_ELEMENTS (peer_signals); i++)
+    g_signal_connect (gossip, peer_signals[i], G_CALLBACK (forget_peer), dht);
   dht->keypair = inf_keypair_ref (inf_membership_get_keypair (membership));
   dht->grid = inf_grid_ref (inf_membership_get_grid (membership));
   inf_peer_id_of_key (inf_grid_get_founder (dht->grid), &dht->founder);
@@ -625,6 +648,7 @@ inf_dht_stop (InfDht *dht)
   if (!dht->error)
     dht->error = g_error_copy (error);
   g_cancellable_cancel (dht->cancellable);
+  g_signal_handlers_disconnect_by_func (dht->gossip, forget_peer, dht);
   inf_dht_news_stop (dht);
   inf_dht_orders_stop (dht);
   while ((held = g_queue_pop_head (&dht->held)))
