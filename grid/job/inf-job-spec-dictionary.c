@@ -21,7 +21,7 @@
  *   commands           a(usas) further programs: (ranks, program, args)
  *   nodes, slots       u       otherwise 1, or what "ranks" and "hosts" need
  *   hosts, exclude     as      names of hosts
- *   restart-files      as      patterns
+ *   restart-files      as      patterns; otherwise a task's own
  *   memory-bytes       t
  *   time-limit-us      t
  *   max-price-ucredits t
@@ -264,6 +264,12 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
   g_variant_lookup (dictionary, "memory-bytes", "t", &spec->memory_bytes);
   g_variant_lookup (dictionary, "time-limit-us", "t", &spec->time_limit_us);
   g_variant_lookup (dictionary, "max-price-ucredits", "t", &spec->max_price_ucredits);
+  if (!spec->restart_files[0] && spec->kind == INF_PROGRAM_BUILTIN && tasks)
+    {
+      g_strfreev (spec->restart_files);
+      spec->restart_files
+          = g_strsplit (inf_task_catalogue_get_restart_files (tasks, spec->program), ";", 1);
+    }
   if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->restart_files[0])
     spec->retries = RETRIES_WITH_RESTART_FILES;
   g_variant_lookup (dictionary, "wait-for-hosts", "b", &spec->wait_for_hosts);

@@ -100,6 +100,15 @@ inf_task_catalogue_has (const InfTaskCatalogue *catalogue, const char *name)
   return find_form (catalogue, name) != NULL;
 }
 
+/* As inf_task_form_get_restart_files(); "" also where there is no such task. */
+const char *
+inf_task_catalogue_get_restart_files (const InfTaskCatalogue *catalogue, const char *name)
+{
+  const InfTaskForm *form = find_form (catalogue, name);
+
+  return form ? inf_task_form_get_restart_files (form) : "";
+}
+
 /* Whether there is such a task, and it is of no use without a way to the internet. */
 gboolean
 inf_task_catalogue_uses_internet (const InfTaskCatalogue *catalogue, const char *name)

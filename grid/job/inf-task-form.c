@@ -46,12 +46,14 @@ struct _InfTaskForm
 {
   char *name;
   char *icon;
+  char *restart_files;
   gboolean uses_internet;
   GPtrArray *parameters; /* of Parameter */
   GKeyFile *file;        /* for the texts, in all languages */
 };
 
-static const char *const task_keys[] = { "Name", "Comment", "Icon", "Internet", NULL };
+static const char *const task_keys[]
+    = { "Name", "Comment", "Icon", "Internet", "RestartFiles", NULL };
 static const char *const parameter_keys[] = { "Name",    "Comment", "Type",   "Required", "Default",
                                               "Minimum", "Maximum", "Option", "Excludes", NULL };
 static const char *const choice_keys[] = { "Name", NULL };
@@ -332,6 +334,7 @@ parse_groups (InfTaskForm *form, GError **error)
   if (!description || !check_keys (form->file, TASK_GROUP, task_keys, error)
       || !get_boolean (form->file, TASK_GROUP, "Internet", &form->uses_internet, error))
     return FALSE;
+  form->restart_files = get_optional (form->file, TASK_GROUP, "RestartFiles");
   form->icon = get_optional (form->file, TASK_GROUP, "Icon");
   for (guint i = 0; groups[i]; i++)
     if (!parse_group (form, groups[i], error))
@@ -389,6 +392,7 @@ inf_task_form_free (InfTaskForm *form)
     return;
   g_free (form->name);
   g_free (form->icon);
+  g_free (form->restart_files);
   g_ptr_array_unref (form->parameters);
   g_key_file_unref (form->file);
   g_free (form);
@@ -404,6 +408,13 @@ gboolean
 inf_task_form_uses_internet (const InfTaskForm *form)
 {
   return form->uses_internet;
+}
+
+/* Returns: a pattern of the files that the task goes on from; "" where it always begins anew */
+const char *
+inf_task_form_get_restart_files (const InfTaskForm *form)
+{
+  return form->restart_files;
 }
 
 static void

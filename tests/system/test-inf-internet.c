@@ -205,9 +205,9 @@ test_a_host_dies_in_mid_list (void)
   grid_write (grid, "oak", "urls", urls->str);
   grid_must (grid, "elm", "host", "set", "--internet=yes", NULL);
   grid_must (grid, "oak", "host", "set", "--internet=yes", NULL);
-  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--retries", "1", "--to",
-                                      "/tmp/rest", "taskfetch", "--input", "/tmp/urls", "--bodies",
-                                      "--concurrency", "1", "--timeout", "600", NULL);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--nodes", "2", "--to", "/tmp/rest", "taskfetch", "--input",
+                     "/tmp/urls", "--bodies", "--concurrency", "1", "--timeout", "600", NULL);
   grid_poll (are_both_held, NULL, GRID_TIMEOUT_MS, "both ranks are in the middle of the list");
   ask_gate ("open");
   grid_set_hosting (grid, "oak", TRUE);
