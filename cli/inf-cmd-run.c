@@ -320,6 +320,10 @@ run_submit (char **arguments, GError **error)
         &opt.retries,                                                                              \
         "Further attempts after one that a host or a link spoiled",                                \
         "N" },                                                                                     \
+      { "put",     0,                                                                              \
+        0,         G_OPTION_ARG_STRING_ARRAY,                                                      \
+        &opt.puts, "Put an output into the table when the job is done (may be repeated)",          \
+        "KEY=FILE" },                                                                              \
       { "restart-files",                                                                           \
         0,                                                                                         \
         0,                                                                                         \

@@ -18,7 +18,8 @@
 static const char *const misplaced_options[]
     = { "--nodes",     "--slots",   "--to",    "--name",   "--time-limit", "--memory",
         "--max-price", "--retries", "--wait",  "--output", "--internet",   "--reach",
-        "--env",       "--force",   "--ranks", "--host",   "--exclude",    "--restart-files" };
+        "--env",       "--force",   "--ranks", "--host",   "--exclude",    "--restart-files",
+        "--put" };
 
 typedef struct
 {
@@ -419,6 +420,8 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
 {
   if (options->outputs)
     g_variant_dict_insert (spec, "outputs", "^as", options->outputs);
+  if (options->puts)
+    g_variant_dict_insert (spec, "put", "^as", options->puts);
   if (options->restart_files)
     g_variant_dict_insert (spec, "restart-files", "^as", options->restart_files);
   put_names (spec, "hosts", options->hosts);

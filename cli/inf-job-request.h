@@ -13,6 +13,7 @@ G_BEGIN_DECLS
  * @inputs: (nullable) (array zero-terminated=1): `--input`, as written
  * @outputs: (nullable) (array zero-terminated=1): `--output`, patterns
  * @restart_files: (nullable) (array zero-terminated=1): `--restart-files`, patterns
+ * @puts: (nullable) (array zero-terminated=1): `--put`, `KEY=OUTPUT`
  * @hosts: (nullable) (array zero-terminated=1): `--host`, each with commas between names
  * @excluded: (nullable) (array zero-terminated=1): `--exclude`, the same
  * @to: (nullable): `--to`, as written
@@ -38,6 +39,7 @@ typedef struct
   char **inputs;
   char **outputs;
   char **restart_files;
+  char **puts;
   char **hosts;
   char **excluded;
   char *to;

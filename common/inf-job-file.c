@@ -43,6 +43,7 @@ static const Entry entries[] = {
   { "Name", "name", TEXT, 0 },
   { "SaveTo", "to", PATH, 0 },
   { "RestartFiles", "restart-files", WORDS, 0 },
+  { "Put", "put", WORDS, 0 },
   { "Hosts", "hosts", WORDS, 0 },
   { "Exclude", "exclude", WORDS, 0 },
   { "Ranks", "ranks", NUMBER, 250 * 1024 },

@@ -271,6 +271,7 @@ inf_submission_check (const InfSubmission *self, GPtrArray *problems)
   check_words (self->outputs, "outputs", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES, problems);
   check_words (self->restart_files, "restart-files", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES,
                problems);
+  check_words (self->puts, "put", INF_SUBMISSION_MAX_OUTPUTS, 65536, problems);
   check_words (self->hosts, "hosts", INF_SUBMISSION_MAX_NODES, 65536, problems);
   check_words (self->exclude, "exclude", INF_SUBMISSION_MAX_NODES, 65536, problems);
   g_autoptr (GVariant) commands = inf_submission_parse_commands (self->commands);

@@ -25,6 +25,7 @@ find_text (InfSubmission *self, const char *field)
     { "hosts", &self->hosts },
     { "exclude", &self->exclude },
     { "restart-files", &self->restart_files },
+    { "put", &self->puts },
     { "commands", &self->commands },
   };
 
@@ -81,9 +82,9 @@ set_internet (InfSubmission *self, gboolean is_wanted)
 /**
  * inf_submission_set_field:
  * @self: a submission
- * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, nodes,
- * slots, minutes, retries, waits, internet, memory, max-price, outputs, name, to; or a parameter's
- * name after "parameter:"
+ * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, put,
+ * nodes, slots, minutes, retries, waits, internet, memory, max-price, outputs, name, to; or a
+ * parameter's name after "parameter:"
  * @text: as typed; "true" or "false" of waits and internet
  */
 void

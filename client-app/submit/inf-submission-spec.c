@@ -185,6 +185,7 @@ build (Spec *spec, const InfSubmission *self)
   put_words (&dict, "hosts", self->hosts);
   put_words (&dict, "exclude", self->exclude);
   put_words (&dict, "restart-files", self->restart_files);
+  put_words (&dict, "put", self->puts);
   if (g_variant_n_children (commands) > 0)
     g_variant_dict_insert_value (&dict, "commands", commands);
   if (self->ranks > 0)
@@ -446,6 +447,7 @@ inf_submission_from_spec (GVariant *spec, GPtrArray *tasks)
   take_words (spec, "hosts", &self->hosts);
   take_words (spec, "exclude", &self->exclude);
   take_words (spec, "restart-files", &self->restart_files);
+  take_words (spec, "put", &self->puts);
   take_commands (self, spec);
   take_words (spec, "env", &self->environment);
   if (!g_variant_lookup (spec, "args", "^as", &args))

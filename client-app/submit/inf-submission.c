@@ -37,6 +37,7 @@ inf_submission_new (void)
   self->hosts = g_strdup ("");
   self->exclude = g_strdup ("");
   self->restart_files = g_strdup ("");
+  self->puts = g_strdup ("");
   self->commands = g_strdup ("");
   self->memory = g_strdup ("");
   self->max_price = g_strdup ("");
@@ -60,6 +61,7 @@ inf_submission_free (InfSubmission *self)
   g_free (self->hosts);
   g_free (self->exclude);
   g_free (self->restart_files);
+  g_free (self->puts);
   g_free (self->commands);
   g_free (self->memory);
   g_free (self->max_price);

@@ -46,6 +46,7 @@ typedef struct
  * @hosts: names of the computers to be used, as typed; "" for any
  * @exclude: names of those not to be used
  * @restart_files: patterns as typed
+ * @puts: `KEY=OUTPUT` as typed
  * @minutes: the time limit
  * @retries: further attempts
  * @waits: for hosts that are not there now
@@ -74,6 +75,7 @@ typedef struct
   char *hosts;
   char *exclude;
   char *restart_files;
+  char *puts;
   guint minutes;
   guint retries;
   gboolean waits;

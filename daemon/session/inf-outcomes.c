@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
 
+#include <gio/gunixinputstream.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@ struct _InfOutcomes
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
+  InfDht *table; /* NULL while the node is not connected */
   /* a job's id text → InfStorePins: what results that are still to be written need */
   GHashTable *pins;
 };
@@ -198,7 +200,9 @@ typedef struct
   char *log;          /* what the program printed; NULL when it never ran */
   char *to;           /* where the outputs are to be copied to; NULL for nowhere */
   gboolean replaces;
-  GError *to_error; /* why they are not there; NULL when they are */
+  GError *to_error;   /* why they are not there; NULL when they are */
+  char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
+  GHashTable *values; /* key → GBytes: what is read of them */
 } Writing;
 
 static void
@@ -214,6 +218,8 @@ writing_free (gpointer data)
   inf_results_unref (writing->results);
   g_free (writing->log);
   g_free (writing->to);
+  g_strfreev (writing->puts);
+  g_hash_table_unref (writing->values);
   g_clear_error (&writing->to_error);
   g_free (writing);
 }
@@ -321,6 +327,30 @@ write_result (Writing *writing, GError **error)
   return FALSE;
 }
 
+static gboolean
+read_value (Writing *writing, const char *put, GError **error)
+{
+  g_auto (GStrv) words = g_strsplit (put, "=", 2);
+  guint64 size_bytes;
+  int fd = inf_results_open_output (writing->results, writing->manifest->job_name, words[1],
+                                    &size_bytes, error);
+  g_autoptr (GInputStream) stream = fd >= 0 ? g_unix_input_stream_new (fd, TRUE) : NULL;
+  g_autofree char *data = g_malloc (INF_DHT_VALUE_MAX_BYTES);
+  gsize n;
+
+  if (stream && size_bytes > INF_DHT_VALUE_MAX_BYTES)
+    g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                 "%s has more than %d bytes; share it with “infinity files add”", words[1],
+                 INF_DHT_VALUE_MAX_BYTES);
+  else if (stream && g_input_stream_read_all (stream, data, size_bytes, &n, NULL, error))
+    {
+      g_hash_table_replace (writing->values, g_strdup (words[0]), g_bytes_new (data, n));
+      return TRUE;
+    }
+  g_prefix_error (error, "%s is not in the table: ", words[0]);
+  return FALSE;
+}
+
 static void
 write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -333,6 +363,8 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   else if (writing->to)
     inf_results_export (writing->results, name, NULL, writing->to, writing->replaces, NULL,
                         &writing->to_error);
+  for (char **put = writing->puts; put && *put && !error; put++)
+    read_value (writing, *put, &error);
   if (error)
     g_task_return_error (task, error);
   else
@@ -363,28 +395,66 @@ typedef struct
   InfOutcomes *outcomes;
   InfJob *job;
   GTask *task;
+  guint n_awaited; /* the thread, then the table */
+  GError *error;
 } Keeping;
 
 /* What was brought home is needed until the result has copies of its own. */
 static void
+finish_keeping (Keeping *keeping)
+{
+  if (--keeping->n_awaited > 0)
+    return;
+  if (keeping->error)
+    g_task_return_error (keeping->task, keeping->error);
+  else
+    {
+      g_hash_table_remove (keeping->outcomes->pins, inf_job_get_id_text (keeping->job));
+      g_task_return_boolean (keeping->task, TRUE);
+    }
+  inf_job_unref (keeping->job);
+  g_object_unref (keeping->task);
+  inf_outcomes_free (keeping->outcomes);
+  g_free (keeping);
+}
+
+static void
+on_value_put (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Keeping *keeping = user_data;
+  g_auto (InfDhtEntry) entry = { 0 };
+
+  if (!keeping->error && !inf_dht_finish (result, &entry, &keeping->error))
+    g_prefix_error (&keeping->error, "the table did not take an output: ");
+  finish_keeping (keeping);
+}
+
+static void
+put_value (gpointer key, gpointer value, gpointer user_data)
+{
+  Keeping *keeping = user_data;
+
+  keeping->n_awaited++;
+  inf_dht_put_async (keeping->outcomes->table, key, value, 0, NULL, NULL, on_value_put, keeping);
+}
+
+static void
 on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
-  g_autofree Keeping *keeping = user_data;
-  g_autoptr (InfOutcomes) outcomes = keeping->outcomes;
-  g_autoptr (GTask) task = keeping->task;
-  g_autoptr (InfJob) job = keeping->job;
-  GError *error = NULL;
+  Keeping *keeping = user_data;
 
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
+  if (g_task_propagate_boolean (G_TASK (result), &keeping->error))
     {
-      g_task_return_error (task, error);
-      return;
+      g_autofree char *notice = describe_trouble (writing, keeping->job);
+      inf_job_set_result (keeping->job, writing->to_error ? NULL : writing->to, notice);
+      if (keeping->outcomes->table)
+        g_hash_table_foreach (writing->values, put_value, keeping);
+      else if (g_hash_table_size (writing->values) > 0)
+        g_set_error_literal (&keeping->error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                             "this node was disconnected before the outputs were in the table");
     }
-  g_autofree char *notice = describe_trouble (writing, job);
-  inf_job_set_result (job, writing->to_error ? NULL : writing->to, notice);
-  g_hash_table_remove (outcomes->pins, inf_job_get_id_text (job));
-  g_task_return_boolean (task, TRUE);
+  finish_keeping (keeping);
 }
 
 static void
@@ -442,6 +512,10 @@ keep (InfJob *job, GTask *task, gpointer outcomes)
   writing->log = g_strdup (inf_job_get_log_path (job));
   writing->to = parts->len + earlier->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
   writing->replaces = inf_job_get_spec (job)->replaces;
+  if (inf_job_get_end_state (job) == INF_JOB_DONE)
+    writing->puts = g_strdupv (inf_job_get_spec (job)->puts);
+  writing->values
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
   describe_hosts (job, writing);
   for (guint i = 0; i < earlier->len; i++)
     describe_earlier_host (job, earlier->pdata[i], writing->manifest);
@@ -450,6 +524,7 @@ keep (InfJob *job, GTask *task, gpointer outcomes)
   keeping->outcomes = g_rc_box_acquire (self);
   keeping->job = inf_job_ref (job);
   keeping->task = task;
+  keeping->n_awaited = 1;
   g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, keeping);
   g_task_set_task_data (thread, writing, writing_free);
   g_task_run_in_thread (thread, write_in_thread);
@@ -465,4 +540,15 @@ InfJobKeeper
 inf_outcomes_get_keeper (InfOutcomes *outcomes)
 {
   return (InfJobKeeper){ .has = has, .take = take, .keep = keep, .user_data = outcomes };
+}
+
+/**
+ * inf_outcomes_set_table:
+ * @outcomes: outcomes
+ * @table: (nullable) (transfer none): where the outputs go that jobs put there
+ */
+void
+inf_outcomes_set_table (InfOutcomes *outcomes, InfDht *table)
+{
+  outcomes->table = table;
 }

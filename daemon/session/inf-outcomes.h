@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
+#include "discovery/table/inf-dht.h"
 #include "grid/submit/inf-job-runner.h"
 #include "results/inf-results.h"
 
@@ -14,6 +15,7 @@ InfOutcomes *inf_outcomes_new (InfResults *results, InfStore *store, InfJobStore
 void inf_outcomes_free (InfOutcomes *outcomes);
 
 InfJobKeeper inf_outcomes_get_keeper (InfOutcomes *outcomes);
+void inf_outcomes_set_table (InfOutcomes *outcomes, InfDht *table);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfOutcomes, inf_outcomes_free)
 

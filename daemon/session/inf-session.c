@@ -436,6 +436,21 @@ drop_resources (gpointer resources)
 /* jobs: the owner's own */
 
 static gpointer
+start_outcomes (gpointer owner, GError **error)
+{
+  InfSession *self = owner;
+
+  inf_outcomes_set_table (self->parts.outcomes, inf_session_get_table (self));
+  return self->parts.outcomes;
+}
+
+static void
+drop_outcomes (gpointer outcomes)
+{
+  inf_outcomes_set_table (outcomes, NULL);
+}
+
+static gpointer
 start_jobs (gpointer owner, GError **error)
 {
   InfSession *self = owner;
@@ -569,6 +584,7 @@ static const InfSessionService services[] = {
   { "disk-watch", start_disk_watch, NULL, (GDestroyNotify)inf_disk_watch_free },
   { "requests", start_requests, NULL, drop_requests },
   { "resources", start_resources, NULL, drop_resources },
+  { "outcomes", start_outcomes, NULL, drop_outcomes },
   { "jobs", start_jobs, stop_jobs, g_object_unref },
   { "transfers", start_transfers, NULL, drop_transfers },
   { "registry", start_registry, NULL, drop_registry },

@@ -22,6 +22,7 @@
  *   nodes, slots       u       otherwise 1, or what "ranks" and "hosts" need
  *   hosts, exclude     as      names of hosts
  *   restart-files      as      patterns; otherwise a task's own
+ *   put                as      KEY=OUTPUT
  *   memory-bytes       t
  *   time-limit-us      t
  *   max-price-ucredits t
@@ -47,7 +48,7 @@ static const Key keys[] = {
   { "wait-for-hosts", "b" }, { "to", "s" },       { "internet", "s" },
   { "env", "as" },           { "replace", "b" },  { "ranks", "u" },
   { "commands", "a(usas)" }, { "hosts", "as" },   { "exclude", "as" },
-  { "restart-files", "as" },
+  { "restart-files", "as" }, { "put", "as" },
 };
 
 /**
@@ -182,6 +183,8 @@ inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
     g_variant_dict_insert (dict, "exclude", "^as", spec->excluded);
   if (spec->restart_files[0])
     g_variant_dict_insert (dict, "restart-files", "^as", spec->restart_files);
+  if (spec->puts[0])
+    g_variant_dict_insert (dict, "put", "^as", spec->puts);
 }
 
 /* Takes what inf_job_spec_write_options() writes out of @dictionary, unchecked. */
@@ -201,6 +204,7 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
   inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
   inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
   inf_job_spec_read_strv (dictionary, "restart-files", &spec->restart_files);
+  inf_job_spec_read_strv (dictionary, "put", &spec->puts);
 }
 
 /* What is left out follows from the rest, as it does for mpirun and srun. */

@@ -9,6 +9,9 @@
 
 /* What a job's description may say. docs/jobs.md has the limits for people. */
 
+#define MAX_PUTS 16
+#define MAX_PUT_BYTES 1024
+
 static gboolean
 validate_program (InfProgramKind kind, const char *program, GError **error)
 {
@@ -39,6 +42,28 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of program %d", (int)kind);
       return FALSE;
     }
+}
+
+/* Whether the table takes a key is seen for certain only then; the usual mistakes are seen now. */
+static gboolean
+validate_puts (char **puts, GError **error)
+{
+  if (g_strv_length (puts) > MAX_PUTS)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "a job puts at most %d outputs into the table", MAX_PUTS);
+      return FALSE;
+    }
+  for (; *puts; puts++)
+    if (strlen (*puts) > MAX_PUT_BYTES
+        || !g_regex_match_simple ("^(user|peer)/[^=]+=.", *puts, 0, 0))
+      {
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                     "“%s” is not a key of the table and an output, such as user/sum=sum.txt",
+                     *puts);
+        return FALSE;
+      }
+  return TRUE;
 }
 
 static gboolean
@@ -283,9 +308,9 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
   return validate_program (spec->kind, spec->program, error)
          && validate_args (spec, spec->args, error) && validate_env (spec, error)
          && validate_inputs (spec, error) && validate_patterns (spec->outputs, error)
-         && validate_patterns (spec->restart_files, error) && validate_commands (spec, error)
-         && validate_ranks (spec, error) && validate_names (spec->hosts, error)
-         && validate_names (spec->excluded, error)
+         && validate_patterns (spec->restart_files, error) && validate_puts (spec->puts, error)
+         && validate_commands (spec, error) && validate_ranks (spec, error)
+         && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
          && validate_number ("the time limit in microseconds", spec->time_limit_us,
                              G_USEC_PER_SEC / 10, INF_JOB_SPEC_MAX_TIME_US, error)
          && validate_number ("the memory in bytes", spec->memory_bytes, 0, G_MAXINT64, error)

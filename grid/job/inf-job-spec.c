@@ -110,6 +110,7 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
   spec->hosts = g_new0 (char *, 1);
   spec->excluded = g_new0 (char *, 1);
   spec->restart_files = g_new0 (char *, 1);
+  spec->puts = g_new0 (char *, 1);
   spec->nodes = 1;
   spec->slots = 1;
   spec->time_limit_us = INF_JOB_SPEC_DEFAULT_TIME_US;
@@ -137,6 +138,7 @@ inf_job_spec_unref (InfJobSpec *spec)
   g_strfreev (spec->hosts);
   g_strfreev (spec->excluded);
   g_strfreev (spec->restart_files);
+  g_strfreev (spec->puts);
   g_free (spec->name);
   g_free (spec->to);
   g_free (spec->internet);

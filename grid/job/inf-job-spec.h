@@ -102,6 +102,7 @@ typedef struct
  * @slots: slots per host; 0, only with @ranks: one for each rank that the host gets
  * @hosts: (array zero-terminated=1): names of the only hosts to be used, in order; empty: any
  * @excluded: (array zero-terminated=1): names of hosts not to be used
+ * @puts: (array zero-terminated=1): KEY=OUTPUT: what goes into the table when the job is done
  * @restart_files: (array zero-terminated=1): patterns as @outputs, of what an attempt leaves to the
  *   next
  * @memory_bytes: memory per host; 0: the slots' share of what the host lends
@@ -136,6 +137,7 @@ typedef struct
   char **hosts;
   char **excluded;
   char **restart_files;
+  char **puts;
   guint64 memory_bytes;
   guint64 time_limit_us;
   guint64 max_price_ucredits;

@@ -60,7 +60,7 @@ system_tests = {
   'inf-sharing': [],
   'inf-sockets': [],
   'inf-suspend': [],
-  'inf-table': [],
+  'inf-table': [grid_ledger_dep],
   'inf-table-faults': [],
   'inf-udp-blocked': [],
 }

@@ -1,5 +1,8 @@
 #include "tests/system/grid-table.h"
 
+#include "grid/ledger/inf-account-head.h"
+#include "grid/ledger/inf-entry.h"
+
 #include <string.h>
 
 /* The table as its users see it: three machines keep it together. */
@@ -77,11 +80,62 @@ test_one_of_two_writers_wins (void)
     }
 }
 
+/* As ash sees it: whether the head of @host's account has the balance that @host tells */
+static gboolean
+is_head_current (Grid *grid, const char *host)
+{
+  g_autoptr (JsonNode) status = grid_json (grid, host, "status", NULL);
+  g_autofree char *key = g_strconcat ("account/", grid_text (status, "id"), NULL);
+  g_autoptr (GridResult) result = grid_call (grid, "ash", "get", "--file", "/tmp/head", key, NULL);
+  InfPeerId account;
+  InfEntry entry;
+
+  if (result->status != 0)
+    return FALSE;
+  g_autofree char *path = grid_path (grid, "ash", "head");
+  g_autoptr (GFile) file = g_file_new_for_path (path);
+  g_autoptr (GBytes) head = g_file_load_bytes (file, NULL, NULL, NULL);
+  g_assert_true (inf_peer_id_from_text (grid_text (status, "id"), &account));
+  g_autoptr (GPtrArray) entries = inf_account_head_open (head, &account, NULL);
+  g_assert_cmpuint (entries->len, ==, 1);
+  g_assert_true (inf_entry_parse (&entry, entries->pdata[0], NULL));
+  return (gint64)entry.balance_ucredits == grid_credits (grid, host, "balance");
+}
+
+static gboolean
+are_heads_current (gpointer grid)
+{
+  return is_head_current (grid, "oak") && is_head_current (grid, "elm");
+}
+
+static void
+test_a_job_leaves_outputs_and_heads (void)
+{
+  g_autoptr (Grid) grid = grid_table_start ();
+
+  grid_must (grid, "oak", "run", "--host", "elm", "--to", "/tmp/out", "--put", "user/sum=sum.txt",
+             "taskadd", "--generate", "10", NULL);
+  g_autofree char *sum = grid_read (grid, "oak", "out/sum.txt");
+  grid_assert_value (grid, "ash", "user/sum", sum);
+  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "both accounts have a head");
+
+  grid_refused (grid, 125, "such as user/sum=sum.txt", "oak", "run", "--put", "account/a=sum.txt",
+                "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "user/a is not in the table", "oak", "run", "--put",
+                "user/a=../../identity", "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "by that peer alone", "oak", "run", "--put", "peer/elm/a=sum.txt",
+                "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "infinity files add", "oak", "run", "--host", "elm", "--put",
+                "user/a=product.txt", "taskmult", "--generate", "20000", NULL);
+  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "the heads have followed");
+}
+
 static void
 add_tests (void)
 {
   g_test_add_func ("/system/table/same-for-all", test_all_see_the_same);
   g_test_add_func ("/system/table/limits", test_limits_are_told);
+  g_test_add_func ("/system/table/after-a-job", test_a_job_leaves_outputs_and_heads);
   g_test_add_func ("/system/table/expires", test_a_key_expires);
   g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);
 }
