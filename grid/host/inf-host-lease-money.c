@@ -11,7 +11,7 @@
 /* It is not gone as long as it fetches them. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
 /* Where there is nothing to come back for, only a late question is answered. */
-#define KEEP_NOTHING_US (60 * (gint64)G_USEC_PER_SEC)
+#define KEEP_NOTHING_US (15 * (gint64)G_USEC_PER_SEC)
 
 static void
 on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
