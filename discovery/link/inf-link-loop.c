@@ -4,8 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
@@ -262,16 +260,6 @@ has_more (InfLinkSession *session)
          || inf_link_mux_get_output (session->mux)->len > 0;
 }
 
-/* While full packets follow each other, the kernel gathers them: half as many passes through TCP.
- */
-static void
-set_corked (InfLinkSession *session, gboolean is_corked)
-{
-  if (session->is_corked != is_corked)
-    setsockopt (ssh_get_fd (session->ssh), IPPROTO_TCP, TCP_CORK, &is_corked, sizeof is_corked);
-  session->is_corked = is_corked;
-}
-
 /* Returns whether something was sent. */
 static gboolean
 send_chunk (InfLinkSession *session)
@@ -288,8 +276,6 @@ send_chunk (InfLinkSession *session)
   gsize size = MIN (session->chunk_bytes, room);
   if (size == 0)
     return FALSE;
-  if (size == INF_LINK_CHUNK_BYTES)
-    set_corked (session, TRUE);
   int n = ssh_channel_write (session->out_channel, session->chunk, size);
   if (n < 0)
     {
@@ -310,8 +296,7 @@ send_chunks (InfLinkSession *session)
 {
   for (guint i = 0; i < MAX_CHUNKS && !session->error && has_more (session); i++)
     if (!send_chunk (session))
-      break;
-  set_corked (session, FALSE);
+      return;
 }
 
 /* Whether another round can do something without waiting. */

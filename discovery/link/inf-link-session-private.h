@@ -78,7 +78,6 @@ struct _InfLinkSession
   gboolean is_readable;
   gboolean is_hung_up; /* the peer's end of the connection can be read */
   gboolean is_stuck;
-  gboolean is_corked;
   guint8 *chunk;
   gsize chunk_bytes;
   GQueue senders;

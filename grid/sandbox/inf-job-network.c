@@ -275,9 +275,6 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
     return -1;
   setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-  /* Nothing is congested on a veth, and a default such as BBR would pace it. Reno is always
-   * allowed. */
-  setsockopt (fd, IPPROTO_TCP, TCP_CONGESTION, "reno", sizeof "reno");
   setsockopt (fd, IPPROTO_TCP, TCP_SYNCNT, &retries, sizeof retries);
   if (bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
       && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS))
