@@ -2,6 +2,7 @@
 """Files from one host of a lab to another and to eight, against scp, rsync, iperf3 and libtorrent."""
 
 import contextlib
+import functools
 import json
 import os
 import shutil
@@ -18,7 +19,7 @@ SENDER, RECEIVER = "oak", "elm"
 CIPHER = "aes128-gcm@openssh.com"  # the fastest that OpenSSH has where the processor knows AES
 LARGE_MIB = 1024
 N_SMALL, SMALL_BYTES = 10_000, 4096
-SWARM_MIB, SWARM_HOSTS, SWARM_MBIT = 256, 8, 200
+SWARM_MIB, SWARM_HOSTS = 256, 8
 HUGE_MIB = 10 * 1024
 TORRENT = ["/usr/bin/python3", os.path.join(os.path.dirname(os.path.abspath(__file__)), "torrent_peer.py")]
 
@@ -139,13 +140,13 @@ def time_lines(commands, is_done):
     return took_s
 
 
-def measure_swarm(build_dir, _):
+def measure_swarm(mbit, build_dir, _):
     """Whole nodes, from `infinity run` until the job has left the state "staging"."""
     with lab_grid.LabGrid(build_dir, 1 + SWARM_HOSTS) as lab:
         path = os.path.join(lab.directory, "input")
         with open(path, "wb") as file:
             file.write(os.urandom(SWARM_MIB << 20))
-        shape(lab, SWARM_MBIT)
+        shape(lab, mbit)
 
         def stage(n_hosts):
             run = [lab.infinity, "run", "--nodes", str(n_hosts), "--time-limit", "1m", "--input", path, "/usr/bin/true"]
@@ -153,8 +154,10 @@ def measure_swarm(build_dir, _):
                               lambda line: any(state in line for state in ("checking", "launching", "running")))
 
         one_s, all_s = stage(1), stage(SWARM_HOSTS)
-        what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s"
+        what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {mbit} Mbit/s"
         yield rows.Row(f"{what}; to one", "s", all_s, one_s, all_s / one_s, "<= 1.3")
+        if mbit < 200:
+            return
 
         lab_grid.run([*TORRENT, "make", path])
         torrent_s = time_lines(
@@ -192,7 +195,9 @@ def ensure_references(may_install):
 
 
 def main():
-    parts = {"pair": measure_pair, "swarm": measure_swarm, "simulated": measure_simulated, "memory": measure_memory}
+    # Nine nodes at 200 Mbit/s fill two cores; on slower wires it is the swarm that is measured.
+    parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
+             "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory}
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install what is measured against where it is missing")
     parser.add_argument("--only", choices=parts, help="one part of the table")

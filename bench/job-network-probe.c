@@ -159,6 +159,8 @@ measure_mpi (void)
 
   MPI_Init (NULL, NULL);
   MPI_Comm_rank (MPI_COMM_WORLD, &rank);
+  /* As most programs begin: both ranks dial at once, which Open MPI takes badly. */
+  MPI_Barrier (MPI_COMM_WORLD);
   mpi_round_trip_us (rank, data, 1, WARM_UP_ROUNDS);
   double small_us = mpi_round_trip_us (rank, data, 1, ROUND_TRIPS);
   double large_us = mpi_round_trip_us (rank, data, BLOCK_BYTES, BLOCK_ROUND_TRIPS);
