@@ -5,6 +5,7 @@
 #include "cli/inf-progress.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
 #include "common/inf-json.h"
@@ -95,6 +96,15 @@ make_path (const char *argument, GError **error)
   return NULL;
 }
 
+/* A slash at the end stays: it says that a folder is meant. */
+static char *
+make_target (void)
+{
+  g_autofree char *path = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
+
+  return g_build_filename (path, opt_to && g_str_has_suffix (opt_to, "/") ? "/" : NULL, NULL);
+}
+
 static int
 run_list (char **arguments, GError **error)
 {
@@ -145,8 +155,10 @@ run_search (char **arguments, GError **error)
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
     return INF_EXIT_FAILURE;
-  status = inf_list_print (found_columns, "sha256", found, "Nobody who is here now shares that.",
-                           error);
+  status = inf_list_print (
+      found_columns, "sha256", found,
+      "Nobody who is here now shares that. A name is found by its beginning, in the same case.",
+      error);
   if (has_more && !inf_list_options.is_quiet)
     inf_terminal_message ("There is more than that; look for more of the hash or name.");
   return status;
@@ -170,8 +182,12 @@ run_add (char **arguments, GError **error)
       if (!answer)
         return INF_EXIT_FAILURE;
       g_variant_get (answer, "(&s)", &sha256);
+      g_autofree char *shown = inf_text_make_safe (arguments[i]);
+      if (strrchr (path, '/')[1] == '.' || !g_str_equal (shown, arguments[i]))
+        inf_terminal_message (
+            "A name that is hidden or can't be shown is not shared; the hash finds the file.");
       /* as sha256sum prints it */
-      line = g_strdup_printf ("%s  %s\n", sha256, arguments[i]);
+      line = g_strdup_printf ("%s  %s\n", sha256, shown);
       inf_terminal_print (line);
     }
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
@@ -206,7 +222,7 @@ report_transfer (GVariant *transfer, int number, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  g_autofree char *to = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
+  g_autofree char *to = make_target ();
   g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) transfer = NULL;
   g_autofree char *id = NULL;
@@ -224,7 +240,7 @@ run_get (char **arguments, GError **error)
 static int
 run_accept (char **arguments, GError **error)
 {
-  g_autofree char *to = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
+  g_autofree char *to = make_target ();
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = open_files (&client, error);
   int number;
@@ -324,11 +340,12 @@ run_share (char **arguments, GError **error)
     }
   for (guint i = 0; paths[i]; i++)
     {
-      g_autofree char *line = g_strconcat (paths[i], "\n", NULL);
+      g_autofree char *shown = inf_text_make_safe (paths[i]);
+      g_autofree char *line = g_strconcat (shown, "\n", NULL);
       inf_terminal_print (line);
     }
   g_autofree char *hashing = describe_hashing (sharing);
-  inf_terminal_message ("Every member can find %u %s there%s%s.", n_files,
+  inf_terminal_message ("Every member can find %u %s in all%s%s.", n_files,
                         n_files == 1 ? "file" : "files", hashing ? "; " : "",
                         hashing ? hashing : "");
   if (n_left_out > 0)
@@ -512,6 +529,8 @@ const InfCommand inf_commands_files[] = {
   { .name = "files accept",
     .arguments = "TRANSFER",
     .summary = "Take a file that somebody sends, into this folder",
+    .details = "“infinity files transfers” lists offers with their ids. Ctrl+C ends the offer; if "
+               "the file is sent again, it goes on where it was.",
     .options = accept_options,
     .min_arguments = 1,
     .max_arguments = 1,

@@ -224,8 +224,16 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
   words = g_new0 (char *, argc + 1);
   for (int i = 0; i < argc; i++)
     words[i] = g_strdup (argv[i]);
-  if (g_option_context_parse_strv (context, &words, &error)
-      && check_arguments (command, words + 1, &error))
+  gboolean is_parsed = g_option_context_parse_strv (context, &words, &error);
+  /* GLib leaves the “--” where a word with a dash follows */
+  for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
+    if (g_str_equal (words[i], "--"))
+      {
+        g_free (words[i]);
+        memmove (words + i, words + i + 1, (g_strv_length (words + i + 1) + 1) * sizeof *words);
+        break;
+      }
+  if (is_parsed && check_arguments (command, words + 1, &error))
     status = command->is_strict
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);

@@ -18,6 +18,7 @@ typedef struct
   GVariant *answer;
   GError *error;
   gboolean was_interrupted;
+  const char *verb;
 } Call;
 
 static void
@@ -31,7 +32,7 @@ on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64
   g_autofree char *text = g_strdup_printf ("%s of %s", done, total);
   g_autoptr (GVariant) shown = NULL;
 
-  g_variant_dict_insert (&dict, "state", "s", "copying");
+  g_variant_dict_insert (&dict, "state", "s", call->verb);
   if (total_bytes > 0)
     {
       g_variant_dict_insert (&dict, "progress", "d", (double)done_bytes / (double)total_bytes);
@@ -101,6 +102,7 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
 
   if (!call.copies)
     return NULL;
+  call.verb = g_str_equal (method, "Check") ? "checking" : "copying";
   call.loop = g_main_loop_new (NULL, FALSE);
   call.progress = shows_progress ? inf_progress_new () : NULL;
   g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_answer,
@@ -114,6 +116,9 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
   g_clear_pointer (&call.progress, inf_progress_free);
   if (g_error_matches (call.error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "infinityd is still cancelling it");
+  else if (g_error_matches (call.error, G_IO_ERROR, G_IO_ERROR_CLOSED))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                         "infinityd has ended before it was done");
   else if (call.error)
     g_propagate_error (error, g_steal_pointer (&call.error));
   g_clear_error (&call.error);

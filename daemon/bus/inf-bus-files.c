@@ -256,6 +256,7 @@ handle_remove (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
 
   if (!find_file (node, invocation, file, &id))
     return TRUE;
+  inf_shared_folders_rescan (inf_node_get_folders (node));
   if (inf_shelf_look (shelf, &id)
           ? inf_shelf_take (shelf, &id, &error)
           : inf_store_remove_unneeded (inf_node_get_store (node), &id, &error))
@@ -437,6 +438,11 @@ on_offer_answered (GObject *source, GAsyncResult *result, gpointer sending)
   GError *error = NULL;
 
   g_bytes_unref (inf_links_call_finish (INF_LINKS (source), result, &error));
+  if (inf_error_is_cancelled (error))
+    {
+      g_clear_error (&error);
+      g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED, "the offer was withdrawn");
+    }
   end_sending (sending, error);
 }
 

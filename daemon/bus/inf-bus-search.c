@@ -60,14 +60,17 @@ static gboolean
 choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GError **error)
 {
   const InfResource *found = NULL;
+  gboolean is_name = FALSE;
 
   if (inf_sha256_from_hex (file, ret_id->bytes))
     return TRUE;
   for (guint i = 0; i < findings->len; i++)
+    is_name |= g_str_equal (((InfFinding *)findings->pdata[i])->resource->name, file);
+  for (guint i = 0; i < findings->len; i++)
     {
       const InfFinding *finding = findings->pdata[i];
-      if (!g_str_equal (finding->resource->name, file)
-          && !inf_resource_has_hash (finding->resource, file))
+      if (is_name ? !g_str_equal (finding->resource->name, file)
+                  : !inf_resource_has_hash (finding->resource, file))
         continue;
       if (found && !inf_object_id_equal (&found->id, &finding->resource->id))
         {

@@ -251,6 +251,14 @@ inf_shared_folders_start (InfSharedFolders *folders, InfShelf *shelf)
     begin_scan (folders);
 }
 
+/* For who has removed an added file, which a folder may have too. */
+void
+inf_shared_folders_rescan (InfSharedFolders *folders)
+{
+  if (folders->roots->len > 0)
+    scan_soon (folders);
+}
+
 void
 inf_shared_folders_free (InfSharedFolders *folders)
 {

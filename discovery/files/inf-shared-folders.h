@@ -31,6 +31,7 @@ typedef struct
 
 InfSharedFolders *inf_shared_folders_new (const char *state_dir, InfStore *store);
 void inf_shared_folders_start (InfSharedFolders *folders, InfShelf *shelf);
+void inf_shared_folders_rescan (InfSharedFolders *folders);
 void inf_shared_folders_free (InfSharedFolders *folders);
 
 void inf_shared_folders_look (InfSharedFolders *folders, InfSharingState *ret_state);

@@ -285,8 +285,7 @@ inf_shelf_take (InfShelf *shelf, const InfObjectId *id, GError **error)
   if (file->is_in_folder)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                   "“%s” is shared where it lies; move it away, or use “infinity files unshare”",
-                   name);
+                   "“%s” is shared where it lies; move it away, or unshare its folder", name);
       return FALSE;
     }
   inf_store_look (shelf->store, id, &object);

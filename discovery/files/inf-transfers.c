@@ -3,6 +3,9 @@
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-find-message.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 /*          nobody has it, or all that did failed
  *  LOOKING ────────────────────────────────────► FAILED
  *   │  ▲ ▲                                         ▲
@@ -208,10 +211,11 @@ static void
 answer_offer (Work *work, InfTransferState state)
 {
   InfLinkCall *call = g_steal_pointer (&work->offer);
-  g_autoptr (GError) error = g_error_new_literal (
-      INF_ERROR, INF_ERROR_REFUSED,
-      state == INF_TRANSFER_CANCELLED ? "the file was declined"
-                                      : "the file did not arrive; its receiver is told why");
+  g_autoptr (GError) error
+      = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED,
+                             state == INF_TRANSFER_CANCELLED && work->sender
+                                 ? "the file was declined"
+                                 : "the transfer was stopped there, or failed");
 
   g_source_destroy (work->offer_watch);
   g_source_unref (work->offer_watch);
@@ -545,12 +549,17 @@ begin_later (gpointer user_data)
 static gboolean
 check_request (InfTransfers *self, const char *name, const char *to, GError **error)
 {
+  g_autofree char *folder = to ? g_path_get_dirname (to) : NULL;
+
   if (*name && !inf_file_name_is_safe (name))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no file can be called “%s”", name);
   else if (to && !g_path_is_absolute (to))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no absolute path", to);
   else if (to && g_file_test (to, G_FILE_TEST_EXISTS))
     g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s exists already; choose another place", to);
+  else if (to && access (folder, W_OK | X_OK) != 0)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "can't write in %s: %s", folder,
+                 g_strerror (errno));
   else if (!self->links)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                          "this node is not connected to its grid");
@@ -785,7 +794,7 @@ inf_transfers_accept (InfTransfers *transfers, guint id, const char *to, GError 
       return TRUE;
     }
   g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "no such file is offered; “infinity files transfers” lists those that are");
+               "no offer has that id; “infinity files transfers” lists them");
   return FALSE;
 }
 

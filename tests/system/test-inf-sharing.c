@@ -109,6 +109,7 @@ test_a_folder_is_followed (void)
   await_found (grid, "note", 3);
   restart_node (grid, "oak");
   shell (grid, "oak", "mv pub/new/note pub/memo");
+  grid_refused (grid, 1, "nobody who is here", "elm", "files", "get", "--", "-dash", NULL);
   await_found (grid, "memo", 3);
   grid_must (grid, "oak", "files", "unshare", "/tmp/pub", NULL);
   await_found (grid, "numbers", -1);
@@ -197,6 +198,8 @@ test_a_receiver_is_asked (void)
   send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   await_found (grid, "letter", -1);
+  grid_refused (grid, 1, "can't write in", "elm", "files", "accept", "--to", "/tmp/nowhere/", "2",
+                NULL);
   grid_must (grid, "elm", "files", "accept", "2", NULL);
   g_assert_cmpint (grid_await_exit (send), ==, 0);
   shell (grid, "elm", "seq 2000000 | cmp - ~/letter");
