@@ -1,6 +1,6 @@
 #include "cli/inf-command.h"
 
-#include "cli/inf-cmd-lab.h"
+#include "cli/commands/inf-cmd-lab.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 

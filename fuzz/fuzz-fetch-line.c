@@ -1,4 +1,4 @@
-#include "tasks/inf-fetch-line.h"
+#include "tasks/fetch/inf-fetch-line.h"
 
 #include <glib.h>
 

@@ -1,4 +1,4 @@
-#include "tasks/inf-fetch-list.h"
+#include "tasks/fetch/inf-fetch-list.h"
 
 #include <glib.h>
 

@@ -1,4 +1,4 @@
-#include "tasks/inf-robots.h"
+#include "tasks/fetch/inf-robots.h"
 
 #include <glib.h>
 

@@ -1,8 +1,8 @@
-#include "tasks/inf-integer-source.h"
-#include "tasks/inf-integer-task.h"
-#include "tasks/inf-mpi-integer.h"
+#include "tasks/integers/inf-integer-source.h"
+#include "tasks/integers/inf-integer-task.h"
+#include "tasks/integers/inf-mpi-integer.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-sum.h"
+#include "tasks/integers/inf-sum.h"
 
 #include <stdlib.h>
 #include <string.h>

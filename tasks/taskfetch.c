@@ -1,8 +1,8 @@
 #include "config.h"
-#include "tasks/inf-fetch-dispatcher.h"
-#include "tasks/inf-fetch-messages.h"
-#include "tasks/inf-fetch-output.h"
-#include "tasks/inf-fetcher.h"
+#include "tasks/fetch/inf-fetch-dispatcher.h"
+#include "tasks/fetch/inf-fetch-messages.h"
+#include "tasks/fetch/inf-fetch-output.h"
+#include "tasks/fetch/inf-fetcher.h"
 #include "tasks/inf-task-memory.h"
 
 #include <ctype.h>

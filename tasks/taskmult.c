@@ -1,10 +1,10 @@
-#include "tasks/inf-integer-source.h"
-#include "tasks/inf-integer-task.h"
-#include "tasks/inf-mpi-integer.h"
+#include "tasks/integers/inf-integer-source.h"
+#include "tasks/integers/inf-integer-task.h"
+#include "tasks/integers/inf-mpi-integer.h"
 #include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-product.h"
-#include "tasks/inf-rank-decimal.h"
+#include "tasks/integers/inf-product.h"
+#include "tasks/integers/inf-rank-decimal.h"
 
 /* Collective: the product of all ranks' @value becomes rank 0's, by a binary tree. */
 static void

@@ -1,8 +1,8 @@
 #include "config.h"
 #include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-ping-report.h"
-#include "tasks/inf-ping-schedule.h"
+#include "tasks/ping/inf-ping-report.h"
+#include "tasks/ping/inf-ping-schedule.h"
 #include "tasks/inf-task-memory.h"
 #include "tasks/inf-task.h"
 

@@ -1,4 +1,4 @@
-#include "cli/inf-job-request.h"
+#include "cli/job/inf-job-request.h"
 
 #include "common/inf-error.h"
 #include "tests/cli/inf-cli-run.h"

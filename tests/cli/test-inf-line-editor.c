@@ -1,4 +1,4 @@
-#include "cli/inf-line-editor.h"
+#include "cli/chat/inf-line-editor.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "cli/inf-cmd-lab.h"
+#include "cli/commands/inf-cmd-lab.h"
 
 #include <locale.h>
 

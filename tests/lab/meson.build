@@ -1,4 +1,4 @@
-lab_command = executable('lab-command', 'lab-command.c', '../../cli/inf-cmd-lab.c',
+lab_command = executable('lab-command', 'lab-command.c', '../../cli/commands/inf-cmd-lab.c',
   dependencies: [lab_dep, json_dep])
 
 executable('lab-net', 'lab-net.c')

@@ -1,6 +1,6 @@
-#include "tasks/inf-block-reader.h"
+#include "tasks/integers/inf-block-reader.h"
 
-#include "tasks/inf-integer-parser.h"
+#include "tasks/integers/inf-integer-parser.h"
 
 #include <fcntl.h>
 #include <glib.h>

@@ -1,4 +1,4 @@
-#include "tasks/inf-decimal.h"
+#include "tasks/integers/inf-decimal.h"
 
 #include <glib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tasks/inf-fetch-options.h"
+#include "tasks/fetch/inf-fetch-options.h"
 
 #include <glib.h>
 

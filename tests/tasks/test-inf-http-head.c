@@ -1,4 +1,4 @@
-#include "tasks/inf-http-head.h"
+#include "tasks/fetch/inf-http-head.h"
 
 #include <glib.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "tasks/inf-integer-options.h"
+#include "tasks/integers/inf-integer-options.h"
 
 #include <glib.h>
 

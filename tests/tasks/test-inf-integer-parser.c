@@ -1,6 +1,6 @@
-#include "tasks/inf-integer-parser.h"
+#include "tasks/integers/inf-integer-parser.h"
 
-#include "tasks/inf-sum.h"
+#include "tasks/integers/inf-sum.h"
 
 #include <glib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tasks/inf-ping-report.h"
+#include "tasks/ping/inf-ping-report.h"
 
 #include <glib.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "tasks/inf-ping-schedule.h"
+#include "tasks/ping/inf-ping-schedule.h"
 
 #include <glib.h>
 

@@ -1,4 +1,4 @@
-#include "tasks/inf-product.h"
+#include "tasks/integers/inf-product.h"
 
 #include <glib.h>
 

@@ -1,4 +1,4 @@
-#include "tasks/inf-robots-cache.h"
+#include "tasks/fetch/inf-robots-cache.h"
 
 #include <glib.h>
 

@@ -1,4 +1,4 @@
-#include "tasks/inf-sum.h"
+#include "tasks/integers/inf-sum.h"
 
 #include <glib.h>
 

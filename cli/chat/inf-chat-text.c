@@ -1,0 +1,121 @@
+#include "cli/chat/inf-chat-text.h"
+
+#include "cli/inf-text.h"
+
+#include <string.h>
+
+/* What happens in a room, for people. All that others wrote is made safe here, once. */
+
+#define DAY_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
+
+static const char *
+get (GVariant *event, const char *key)
+{
+  const char *text = "";
+
+  g_variant_lookup (event, key, "&s", &text);
+  return text;
+}
+
+static char *
+time_text (GVariant *event, gint64 now_unix_us)
+{
+  gint64 time_unix_us = now_unix_us;
+
+  g_variant_lookup (event, "time-unix", "x", &time_unix_us);
+  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (time_unix_us / G_USEC_PER_SEC);
+  /* a server's clock is whatever its owner says */
+  if (!time)
+    return g_strdup ("--:--");
+  return g_date_time_format (time, ABS (now_unix_us - time_unix_us) < DAY_US ? "%H:%M"
+                                                                             : "%Y-%m-%d %H:%M");
+}
+
+/* A text of several lines stands under its first. */
+static char *
+text_below (const char *head, const char *text)
+{
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+  g_autofree char *safe_head = inf_text_make_safe (head);
+  GString *out = g_string_new (safe_head);
+
+  for (guint i = 0; lines[i]; i++)
+    {
+      g_auto (GStrv) parts = g_strsplit (lines[i], "\t", -1);
+      g_autofree char *spaced = g_strjoinv ("    ", parts);
+      g_autofree char *safe = inf_text_make_safe (spaced);
+      g_string_append_printf (out, i ? "\n    %s" : " %s", safe);
+    }
+  return g_string_free (out, FALSE);
+}
+
+static char *
+order_text (GVariant *event)
+{
+  const char *why = get (event, "text");
+
+  return g_strdup_printf ("· %s %s %s%s%s", get (event, "name"), get (event, "event"),
+                          get (event, "whom"), *why ? ": " : "", why);
+}
+
+static char *
+entered_text (GVariant *event)
+{
+  gboolean is_muted = FALSE;
+
+  g_variant_lookup (event, "muted", "b", &is_muted);
+  return g_strdup_printf ("· you are in “%s”, which %s serves (by %s)%s", get (event, "room"),
+                          get (event, "server"), get (event, "way"),
+                          is_muted ? "; its founder has muted you" : "");
+}
+
+/* Returns: (transfer full) (nullable): one line about what is no message */
+static char *
+news_text (GVariant *event, const char *kind)
+{
+  gboolean is_own = FALSE;
+
+  g_variant_lookup (event, "own", "b", &is_own);
+  if (g_str_equal (kind, "entered"))
+    return entered_text (event);
+  if (g_str_equal (kind, "here"))
+    return is_own ? NULL : g_strdup_printf ("· %s is here", get (event, "name"));
+  if (g_str_equal (kind, "gone"))
+    return g_strdup_printf ("· %s left", get (event, "name"));
+  if (g_str_equal (kind, "refused"))
+    return g_strdup_printf ("· not sent: %s", get (event, "why"));
+  if (g_str_equal (kind, "lost") || g_str_equal (kind, "closed"))
+    return g_strdup_printf ("· %s", get (event, "text"));
+  if (g_str_equal (kind, "typing") || g_str_equal (kind, "reached") || g_str_equal (kind, "way"))
+    return NULL;
+  return order_text (event);
+}
+
+/**
+ * inf_chat_text_of_event:
+ * @event: of Chat1
+ * @now_unix_us: the time
+ *
+ * Returns: (transfer full) (nullable): one or several lines that a terminal only prints, the last
+ *   one not ended; %NULL for what is not worth one
+ */
+char *
+inf_chat_text_of_event (GVariant *event, gint64 now_unix_us)
+{
+  const char *kind = get (event, "event");
+  g_autofree char *time = time_text (event, now_unix_us);
+  g_autofree char *head = NULL;
+  gboolean is_own = FALSE;
+
+  g_variant_lookup (event, "own", "b", &is_own);
+  if (g_str_equal (kind, "said"))
+    head = g_strdup_printf ("%s %s:", time, get (event, "name"));
+  else if (g_str_equal (kind, "told") && is_own)
+    head = g_strdup_printf ("%s you → %s:", time, get (event, "whom"));
+  else if (g_str_equal (kind, "told"))
+    head = g_strdup_printf ("%s %s → you:", time, get (event, "name"));
+  if (head)
+    return text_below (head, get (event, "text"));
+  g_autofree char *news = news_text (event, kind);
+  return news ? inf_text_make_safe (news) : NULL;
+}

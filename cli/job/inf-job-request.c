@@ -1,0 +1,548 @@
+#include "cli/job/inf-job-request.h"
+
+#include "cli/inf-quantity.h"
+#include "common/inf-error.h"
+#include "cli/inf-exit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* A job as Jobs1.Submit takes it. What follows PROGRAM on the command line is the program's and is
+ * passed on as it is, with one exception: where a task that Infinity brings takes a file, that is
+ * a file here, so it is staged, and the task is given its name there. */
+
+/* Options of ours: after the name of a task that has no such option they can only be a mistake. */
+static const char *const misplaced_options[]
+    = { "--nodes",     "--slots",   "--to",    "--name",   "--time-limit", "--memory",
+        "--max-price", "--retries", "--wait",  "--output", "--internet",   "--reach",
+        "--env",       "--force",   "--ranks", "--host",   "--exclude",    "--restart-files",
+        "--put" };
+
+typedef struct
+{
+  GPtrArray *names;
+  GPtrArray *paths;
+} Inputs;
+
+static void
+inputs_clear (Inputs *inputs)
+{
+  g_clear_pointer (&inputs->names, g_ptr_array_unref);
+  g_clear_pointer (&inputs->paths, g_ptr_array_unref);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Inputs, inputs_clear)
+
+/* infinityd reads the file later, and elsewhere in the file system: here is where its name means
+ * something, and where a mistake in it can be told at once. */
+static gboolean
+check_file (const char *path, int access_mode, GError **error)
+{
+  struct stat info;
+
+  if (stat (path, &info) == 0 && !S_ISREG (info.st_mode))
+    {
+      g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "%s is no regular file", path);
+      return FALSE;
+    }
+  if (access (path, access_mode) != 0)
+    {
+      int saved = errno;
+      g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "%s: %s", path,
+                   g_strerror (saved));
+      return FALSE;
+    }
+  return TRUE;
+}
+
+/* A home has keys and passwords, which "--input ." would hand to strangers. */
+static gboolean
+check_folder (const char *path, GError **error)
+{
+  g_autofree char *inside
+      = g_str_has_suffix (path, "/") ? g_strdup (path) : g_strconcat (path, "/", NULL);
+  g_autofree char *home = g_strconcat (g_get_home_dir (), "/", NULL);
+
+  if (g_str_has_prefix (home, inside))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "%s has all of your home directory in it; choose a folder below that", path);
+      return FALSE;
+    }
+  if (access (path, R_OK | X_OK) == 0)
+    return TRUE;
+  int saved = errno;
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "%s: %s", path,
+               g_strerror (saved));
+  return FALSE;
+}
+
+/* @name: (nullable): what it is to be called; %NULL for what it is called here
+ *
+ * Returns: (transfer none) (nullable): the name that @path is staged under */
+static const char *
+stage (Inputs *inputs, const char *path, const char *name_there, GError **error)
+{
+  g_autofree char *absolute = g_canonicalize_filename (path, NULL);
+  g_autofree char *name = name_there ? g_strdup (name_there) : g_path_get_basename (absolute);
+  guint index;
+
+  if (g_ptr_array_find_with_equal_func (inputs->names, name, g_str_equal, &index))
+    {
+      if (g_str_equal (inputs->paths->pdata[index], absolute))
+        return inputs->names->pdata[index];
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "%s and %s would both be “%s” for the program; rename one of them",
+                   (char *)inputs->paths->pdata[index], absolute, name);
+      return NULL;
+    }
+  g_ptr_array_add (inputs->names, g_steal_pointer (&name));
+  g_ptr_array_add (inputs->paths, g_steal_pointer (&absolute));
+  return inputs->names->pdata[inputs->names->len - 1];
+}
+
+static const char *
+add_file (Inputs *inputs, const char *path, GError **error)
+{
+  return check_file (path, R_OK, error) ? stage (inputs, path, NULL, error) : NULL;
+}
+
+/* What --input says: a file or a folder, and perhaps what it is to be called there. "." is all that
+ * is in this folder. */
+static gboolean
+add_input (Inputs *inputs, const char *text, GError **error)
+{
+  const char *equals = g_file_test (text, G_FILE_TEST_EXISTS) ? NULL : strrchr (text, '=');
+  g_autofree char *path = equals ? g_strndup (text, (gsize)(equals - text)) : g_strdup (text);
+  g_autofree char *absolute = g_canonicalize_filename (path, NULL);
+  const char *name = equals ? equals + 1 : g_str_equal (path, ".") ? "." : NULL;
+
+  if (!(g_file_test (absolute, G_FILE_TEST_IS_DIR) ? check_folder (absolute, error)
+                                                   : check_file (absolute, R_OK, error)))
+    return FALSE;
+  return stage (inputs, path, name, error) != NULL;
+}
+
+static gboolean
+refuse_misplaced (const char *program, const char *option, GError **error)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (misplaced_options); i++)
+    if (g_str_equal (option, misplaced_options[i]))
+      {
+        g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                     "what follows %s is for it alone: write %s before %s", program, option,
+                     program);
+        return FALSE;
+      }
+  return TRUE;
+}
+
+/* What a task's description says of an option. */
+typedef enum
+{
+  OPTION_UNKNOWN,
+  OPTION_ALONE, /* nothing follows it */
+  OPTION_VALUE,
+  OPTION_FILE,
+} OptionKind;
+
+static OptionKind
+find_option (GVariant *task, const char *option)
+{
+  g_autoptr (GVariant) parameters
+      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
+
+  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
+    {
+      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
+      const char *type = "", *own = "";
+
+      g_variant_lookup (parameter, "type", "&s", &type);
+      g_variant_lookup (parameter, "option", "&s", &own);
+      if (!g_str_equal (own, option))
+        continue;
+      if (g_str_equal (type, "file"))
+        return OPTION_FILE;
+      return g_str_equal (type, "boolean") ? OPTION_ALONE : OPTION_VALUE;
+    }
+  return OPTION_UNKNOWN;
+}
+
+/* Whether a word that belongs to no option is a file to @task: it takes one, and nothing else
+ * stands alone. */
+static gboolean
+takes_bare_file (GVariant *task)
+{
+  g_autoptr (GVariant) parameters
+      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
+  gboolean takes_file = FALSE;
+
+  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
+    {
+      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
+      const char *type = "", *option = "";
+
+      g_variant_lookup (parameter, "type", "&s", &type);
+      g_variant_lookup (parameter, "option", "&s", &option);
+      if (!*option && !g_str_equal (type, "file"))
+        return FALSE;
+      takes_file = takes_file || g_str_equal (type, "file");
+    }
+  return takes_file;
+}
+
+/* Adds the name that the file @value has there, behind @option= if there is one. */
+static gboolean
+take_file (const char *option, const char *value, GPtrArray *args, Inputs *inputs, GError **error)
+{
+  const char *name = add_file (inputs, value, error);
+
+  if (name)
+    g_ptr_array_add (args, option ? g_strconcat (option, "=", name, NULL) : g_strdup (name));
+  return name != NULL;
+}
+
+/* Stages the files of a task of ours, and names them in @args as they are named there. The letters
+ * that stand for options are not in its description: what follows one is a file if there is one. */
+static gboolean
+take_task_arguments (const char *program, GVariant *task, char **arguments, GPtrArray *args,
+                     Inputs *inputs, GError **error)
+{
+  gboolean takes_bare = takes_bare_file (task);
+  OptionKind before = OPTION_ALONE; /* what the word before this one wants */
+
+  for (; *arguments; arguments++)
+    {
+      const char *word = *arguments;
+      const char *value = *word == '-' ? strchr (word, '=') : NULL;
+      g_autofree char *option = value ? g_strndup (word, (gsize)(value - word)) : g_strdup (word);
+      gboolean is_option = *word == '-' && before != OPTION_VALUE && before != OPTION_FILE;
+      OptionKind kind = is_option ? find_option (task, option) : OPTION_ALONE;
+      gboolean is_file = is_option ? value && kind == OPTION_FILE
+                                   : before == OPTION_FILE
+                                         || (takes_bare && before != OPTION_VALUE
+                                             && (before == OPTION_ALONE
+                                                 || g_file_test (word, G_FILE_TEST_IS_REGULAR)));
+
+      if (is_option && kind == OPTION_UNKNOWN && !refuse_misplaced (program, option, error))
+        return FALSE;
+      if (!is_file)
+        g_ptr_array_add (args, g_strdup (word));
+      else if (!take_file (is_option ? option : NULL, is_option ? value + 1 : word, args, inputs,
+                           error))
+        return FALSE;
+      before = value ? OPTION_ALONE : kind;
+    }
+  return TRUE;
+}
+
+/**
+ * inf_job_request_asks_for_help:
+ * @task: a task, out of Jobs1.ListTasks
+ * @arguments: (array zero-terminated=1): what is written behind it
+ *
+ * Returns: whether nothing is to be run, as they ask what the task takes
+ */
+gboolean
+inf_job_request_asks_for_help (GVariant *task, char **arguments)
+{
+  return find_option (task, "--help") == OPTION_UNKNOWN
+         && (g_strv_contains ((const char *const *)arguments, "--help")
+             || g_strv_contains ((const char *const *)arguments, "-h"));
+}
+
+static char *
+find_program (const char *program, GError **error)
+{
+  g_autofree char *absolute = NULL;
+  g_autoptr (GError) problem = NULL;
+
+  if (!strchr (program, '/'))
+    return g_strdup (program);
+  absolute = g_canonicalize_filename (program, NULL);
+  if (check_file (absolute, R_OK | X_OK, &problem))
+    return g_steal_pointer (&absolute);
+  g_set_error_literal (error, INF_EXIT_ERROR,
+                       problem->code == G_FILE_ERROR_NOENT ? INF_EXIT_NO_PROGRAM
+                                                           : INF_EXIT_NOT_EXECUTABLE,
+                       problem->message);
+  return NULL;
+}
+
+static gboolean
+put_count (GVariantDict *spec, const char *key, const char *option, int number, GError **error)
+{
+  if (number < 0)
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s can't be negative", option);
+      return FALSE;
+    }
+  g_variant_dict_insert (spec, key, "u", (guint32)number);
+  return TRUE;
+}
+
+static gboolean
+parse_ranks (const char *text, guint32 *ret_ranks, GError **error)
+{
+  guint64 ranks;
+
+  if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXINT32, &ranks, NULL))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "“%s” is no number of ranks",
+                   text);
+      return FALSE;
+    }
+  *ret_ranks = (guint32)ranks;
+  return TRUE;
+}
+
+/* Options that are left out leave their key out: what holds then is for infinityd to say. */
+static gboolean
+put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
+{
+  guint64 number;
+  guint32 ranks;
+
+  if (options->ranks)
+    {
+      if (!parse_ranks (options->ranks, &ranks, error))
+        return FALSE;
+      g_variant_dict_insert (spec, "ranks", "u", ranks);
+    }
+  if (options->nodes && !put_count (spec, "nodes", "--nodes", options->nodes, error))
+    return FALSE;
+  if (options->slots && !put_count (spec, "slots", "--slots", options->slots, error))
+    return FALSE;
+  if (options->retries != -1 && !put_count (spec, "retries", "--retries", options->retries, error))
+    return FALSE;
+  if (options->time_limit)
+    {
+      if (!inf_quantity_parse_duration (options->time_limit, &number, error))
+        return FALSE;
+      if (!g_uint64_checked_mul (&number, number, G_USEC_PER_SEC))
+        number = G_MAXUINT64;
+      g_variant_dict_insert (spec, "time-limit-us", "t", number);
+    }
+  if (options->memory)
+    {
+      if (!inf_quantity_parse_size (options->memory, &number, error))
+        return FALSE;
+      g_variant_dict_insert (spec, "memory-bytes", "t", number);
+    }
+  if (options->max_price)
+    {
+      if (!inf_quantity_parse_credits (options->max_price, &number, error))
+        return FALSE;
+      g_variant_dict_insert (spec, "max-price-ucredits", "t", number);
+    }
+  return TRUE;
+}
+
+static void
+put_inputs (GVariantDict *spec, const Inputs *inputs)
+{
+  GVariantBuilder builder;
+
+  if (inputs->names->len == 0)
+    return;
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(ss)"));
+  for (guint i = 0; i < inputs->names->len; i++)
+    g_variant_builder_add (&builder, "(ss)", inputs->names->pdata[i], inputs->paths->pdata[i]);
+  g_variant_dict_insert_value (spec, "inputs", g_variant_builder_end (&builder));
+}
+
+/* The outputs come when the job is over and paid for: too late to hear that they can't be kept. */
+static gboolean
+check_destination (const char *directory, GError **error)
+{
+  g_autofree char *nearest = g_strdup (directory);
+  int saved;
+
+  while (!g_file_test (nearest, G_FILE_TEST_EXISTS) && !g_str_equal (nearest, "/"))
+    {
+      char *parent = g_path_get_dirname (nearest);
+      g_free (nearest);
+      nearest = parent;
+    }
+  if (access (nearest, W_OK | X_OK) == 0 && g_file_test (nearest, G_FILE_TEST_IS_DIR))
+    return TRUE;
+  saved = g_file_test (nearest, G_FILE_TEST_IS_DIR) ? EACCES : ENOTDIR;
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved),
+               "the outputs can't go to %s: %s: %s", directory, nearest, g_strerror (saved));
+  return FALSE;
+}
+
+/* A name alone stands for what the variable is here. */
+static gboolean
+put_env (GVariantDict *spec, char **wanted, GError **error)
+{
+  g_autoptr (GPtrArray) env = g_ptr_array_new_with_free_func (g_free);
+
+  for (; wanted && *wanted; wanted++)
+    {
+      const char *value = strchr (*wanted, '=') ? NULL : g_getenv (*wanted);
+
+      if (!value && !strchr (*wanted, '='))
+        {
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                       "%s is not set here; write “--env %s=VALUE”", *wanted, *wanted);
+          return FALSE;
+        }
+      if (value && !g_utf8_validate (value, -1, NULL))
+        {
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s is no UTF-8 text",
+                       *wanted);
+          return FALSE;
+        }
+      g_ptr_array_add (env, value ? g_strconcat (*wanted, "=", value, NULL) : g_strdup (*wanted));
+    }
+  g_ptr_array_add (env, NULL);
+  if (env->len > 1)
+    g_variant_dict_insert (spec, "env", "^as", env->pdata);
+  return TRUE;
+}
+
+static void
+put_names (GVariantDict *spec, const char *key, char **lists)
+{
+  if (!lists)
+    return;
+  g_autofree char *joined = g_strjoinv (",", lists);
+  g_auto (GStrv) names = g_strsplit (joined, ",", -1);
+  g_variant_dict_insert (spec, key, "^as", names);
+}
+
+static gboolean
+put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
+{
+  if (options->outputs)
+    g_variant_dict_insert (spec, "outputs", "^as", options->outputs);
+  if (options->puts)
+    g_variant_dict_insert (spec, "put", "^as", options->puts);
+  if (options->restart_files)
+    g_variant_dict_insert (spec, "restart-files", "^as", options->restart_files);
+  put_names (spec, "hosts", options->hosts);
+  put_names (spec, "exclude", options->excluded);
+  if (options->internet && options->reach)
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                           "--internet is the whole internet, --reach some hosts of it: use one");
+      return FALSE;
+    }
+  if (options->internet || options->reach)
+    g_variant_dict_insert (spec, "internet", "s", options->internet ? "*" : options->reach);
+  if (options->name)
+    g_variant_dict_insert (spec, "name", "s", options->name);
+  if (options->to)
+    {
+      g_autofree char *directory = g_canonicalize_filename (options->to, NULL);
+      if (!check_destination (directory, error))
+        return FALSE;
+      g_variant_dict_insert (spec, "to", "s", directory);
+      if (options->is_replacing)
+        g_variant_dict_insert (spec, "replace", "b", TRUE);
+    }
+  g_variant_dict_insert (spec, "wait-for-hosts", "b", options->is_waiting);
+  return TRUE;
+}
+
+/* Takes a program's arguments off @words, up to the ":" that begins the next program. Behind a "--"
+ * none does.
+ *
+ * Returns: (transfer floating) (nullable): them as the program gets them, `as` */
+static GVariant *
+take_arguments (const char *program, GVariant *task, gboolean is_literal, char ***words,
+                Inputs *inputs, GError **error)
+{
+  g_autoptr (GPtrArray) written = g_ptr_array_new ();
+  g_autoptr (GPtrArray) args = g_ptr_array_new_with_free_func (g_free);
+
+  for (; **words && (is_literal || !g_str_equal (**words, ":")); (*words)++)
+    {
+      is_literal = is_literal || g_str_equal (**words, "--");
+      g_ptr_array_add (written, **words);
+    }
+  g_ptr_array_add (written, NULL);
+  if (!task)
+    return g_variant_new_strv ((const char *const *)written->pdata, -1);
+  if (!take_task_arguments (program, task, (char **)written->pdata, args, inputs, error))
+    return NULL;
+  return g_variant_new_strv ((const char *const *)args->pdata, args->len);
+}
+
+/* @words: ": -n N PROGRAM ARGUMENT…", once or more */
+static gboolean
+put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
+              GError **error)
+{
+  static const char *const rank_options[] = { "-n", "-np", "--ranks", NULL };
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+
+  while (*words)
+    {
+      g_autofree char *program = NULL;
+      guint32 ranks;
+
+      if (!g_variant_dict_contains (spec, "ranks") || g_strv_length (words) < 4
+          || !g_strv_contains (rank_options, words[1]))
+        {
+          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                               "a “:” begins another program, as in “-n 1 ./a : -n 7 ./b”; "
+                               "where it is an argument, write “--” before the program");
+          return FALSE;
+        }
+      if (!parse_ranks (words[2], &ranks, error) || !(program = find_program (words[3], error)))
+        return FALSE;
+      words += 4;
+      GVariant *args = take_arguments (program, g_str_equal (program, first) ? task : NULL, FALSE,
+                                       &words, inputs, error);
+      if (!args)
+        return FALSE;
+      g_variant_builder_add (&commands, "(us@as)", ranks, program, args);
+    }
+  g_variant_dict_insert (spec, "commands", "a(usas)", &commands);
+  return TRUE;
+}
+
+/**
+ * inf_job_request_build:
+ * @options: what the options say
+ * @task: (nullable): the task that the program is, out of Jobs1.ListTasks; %NULL when it is none
+ * @arguments: (array zero-terminated=1): the program, at least, and its arguments
+ * @error: %INF_ERROR_INVALID, a #GOptionError for what is written wrongly, a #GFileError for an
+ *   input that can't be read, an %INF_EXIT_ERROR for the program
+ *
+ * Returns: (transfer full) (nullable): the specification for Jobs1.Plan and Jobs1.Submit, `a{sv}`,
+ *   with absolute paths
+ */
+GVariant *
+inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
+                       GError **error)
+{
+  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
+  char **rest = arguments + 1;
+  g_auto (Inputs) inputs
+      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
+  g_autofree char *program = find_program (arguments[0], error);
+
+  if (!program)
+    return NULL;
+  for (guint i = 0; options->inputs && options->inputs[i]; i++)
+    if (!add_input (&inputs, options->inputs[i], error))
+      return NULL;
+  GVariant *args = take_arguments (program, task, options->is_literal, &rest, &inputs, error);
+  if (!args)
+    return NULL;
+  g_variant_dict_insert (&spec, "program", "s", program);
+  g_variant_dict_insert_value (&spec, "args", args);
+  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, error)
+      || (*rest && !put_commands (&spec, program, task, rest, &inputs, error)))
+    return NULL;
+  put_inputs (&spec, &inputs);
+  if (!put_words (&spec, options, error))
+    return NULL;
+  return g_variant_ref_sink (g_variant_dict_end (&spec));
+}

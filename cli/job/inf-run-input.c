@@ -1,0 +1,153 @@
+#include "cli/job/inf-run-input.h"
+
+#include <fcntl.h>
+#include <glib-unix.h>
+#include <limits.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+/* A file or a pipe is given to infinityd as it is. A terminal is not: it is for whoever is in its
+ * foreground, so what is typed there is read here, and passed on by a pipe. */
+
+#define LOOK_AGAIN_S 1
+
+struct _InfRunInput
+{
+  int fd;
+  gboolean is_typed;
+  int to; /* the pipe's other end; -1 without, and when it has ended */
+  guint source;
+};
+
+static gboolean
+is_nothing (void)
+{
+  int flags = fcntl (STDIN_FILENO, F_GETFL);
+  struct stat info;
+
+  if (flags < 0 || (flags & O_ACCMODE) == O_WRONLY || fstat (STDIN_FILENO, &info) != 0)
+    return TRUE;
+  return S_ISCHR (info.st_mode) && info.st_rdev == makedev (1, 3); /* /dev/null */
+}
+
+/* To read then would stop this process. A terminal that isn't its own has no background. */
+static gboolean
+is_in_background (void)
+{
+  pid_t foreground = tcgetpgrp (STDIN_FILENO);
+
+  return foreground >= 0 && foreground != getpgrp ();
+}
+
+static gboolean
+has_room (int fd)
+{
+  struct pollfd wait = { .fd = fd, .events = POLLOUT };
+
+  return poll (&wait, 1, 0) > 0;
+}
+
+static void read_terminal (InfRunInput *input);
+
+static gboolean
+on_look_again (gpointer user_data)
+{
+  InfRunInput *input = user_data;
+
+  input->source = 0;
+  read_terminal (input);
+  return G_SOURCE_REMOVE;
+}
+
+static gboolean
+on_typed (int fd, GIOCondition condition, gpointer user_data)
+{
+  InfRunInput *input = user_data;
+  char text[PIPE_BUF]; /* what a pipe with room takes at once */
+  gssize size;
+
+  /* Nobody says when this changes. */
+  if (is_in_background () || !has_room (input->to))
+    {
+      input->source = g_timeout_add_seconds (LOOK_AGAIN_S, on_look_again, input);
+      return G_SOURCE_REMOVE;
+    }
+  size = read (fd, text, sizeof text);
+  if (size > 0 && write (input->to, text, (gsize)size) == size)
+    return G_SOURCE_CONTINUE;
+  /* Ctrl+D, or the program reads no more */
+  close (input->to);
+  input->to = -1;
+  input->source = 0;
+  return G_SOURCE_REMOVE;
+}
+
+static void
+read_terminal (InfRunInput *input)
+{
+  input->source = g_unix_fd_add (STDIN_FILENO, G_IO_IN, on_typed, input);
+}
+
+/**
+ * inf_run_input_new:
+ *
+ * From here on what is typed is read, if standard input is a terminal.
+ *
+ * Returns: (transfer full) (nullable): standard input; %NULL when there is nothing to be read
+ */
+InfRunInput *
+inf_run_input_new (void)
+{
+  InfRunInput *input;
+  int pipe_fds[2] = { STDIN_FILENO, -1 };
+  gboolean is_typed = isatty (STDIN_FILENO);
+
+  if (is_nothing () || (is_typed && !g_unix_open_pipe (pipe_fds, FD_CLOEXEC, NULL)))
+    return NULL;
+  input = g_new0 (InfRunInput, 1);
+  input->fd = pipe_fds[0];
+  input->to = pipe_fds[1];
+  input->is_typed = is_typed;
+  if (is_typed)
+    read_terminal (input);
+  return input;
+}
+
+void
+inf_run_input_free (InfRunInput *input)
+{
+  if (!input)
+    return;
+  g_clear_handle_id (&input->source, g_source_remove);
+  if (input->to >= 0)
+    close (input->to);
+  if (input->is_typed)
+    close (input->fd);
+  g_free (input);
+}
+
+/**
+ * inf_run_input_get_fd:
+ * @input: an input
+ *
+ * Returns: what the program is to read
+ */
+int
+inf_run_input_get_fd (const InfRunInput *input)
+{
+  return input->fd;
+}
+
+/**
+ * inf_run_input_is_typed:
+ * @input: an input
+ *
+ * Returns: whether it is what somebody may type, and not what the program was given
+ */
+gboolean
+inf_run_input_is_typed (const InfRunInput *input)
+{
+  return input->is_typed;
+}

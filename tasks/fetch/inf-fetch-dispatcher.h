@@ -1,0 +1,14 @@
+#pragma once
+
+#include "tasks/fetch/inf-fetch-list.h"
+#include "tasks/fetch/inf-fetch-options.h"
+#include "tasks/inf-task.h"
+
+/* Rank 0's part: who fetches what. */
+typedef struct InfFetchDispatcher InfFetchDispatcher;
+
+InfFetchDispatcher *inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options,
+                                              InfFetchList *list);
+bool inf_fetch_dispatcher_step (InfFetchDispatcher *dispatcher);
+bool inf_fetch_dispatcher_is_done (const InfFetchDispatcher *dispatcher);
+void inf_fetch_dispatcher_free (InfFetchDispatcher *dispatcher);

@@ -1,0 +1,36 @@
+#include "tasks/fetch/inf-fetch-line.h"
+
+#include <string.h>
+
+/**
+ * inf_fetch_line_get_url:
+ * @line: (array length=size_bytes): a line of an earlier output, or what is given out for one
+ * @ret_url: (out): room for @size_bytes
+ * @ret_length: (out): how long the URL is
+ *
+ * A URL has no control characters, so " and \ are all that is escaped in it.
+ *
+ * Returns: false where @line is no such line
+ */
+bool
+inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size_t *ret_length)
+{
+  static const char start[] = "{\"url\": \"";
+  size_t length = 0;
+
+  if (size_bytes < sizeof start + 1 || memcmp (line, start, sizeof start - 1) != 0
+      || line[size_bytes - 1] != '}')
+    return false;
+  for (size_t i = sizeof start - 1; i < size_bytes; i++)
+    {
+      if (line[i] == '"')
+        {
+          *ret_length = length;
+          return true;
+        }
+      if (line[i] == '\\' && (++i == size_bytes || (line[i] != '"' && line[i] != '\\')))
+        return false;
+      ret_url[length++] = line[i];
+    }
+  return false;
+}

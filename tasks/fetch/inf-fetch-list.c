@@ -1,0 +1,304 @@
+#include "tasks/fetch/inf-fetch-list.h"
+
+#include "tasks/inf-task-memory.h"
+
+#include <ctype.h>
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Rank 0 alone has the list, and hands URLs out as ranks finish others. How many of one host are
+ * out at once is counted here, over all ranks, so that it is asked as gently by a hundred ranks as
+ * by one. A host's URLs go to the rank that has had others of it, which has a connection and knows
+ * its robots.txt; a rank that would have nothing to do takes them over.
+ *
+ * Each site that has something to give waits in one queue: its rank's, or, before any rank had it,
+ * that of no rank, which comes after them. */
+
+#define NONE UINT32_MAX
+
+/* Like a vector: room for one more of them, doubled where there is none. */
+static void *
+make_room (void *array, size_t n, size_t size_bytes)
+{
+  bool is_full = n == 0 || (n >= 16 && (n & (n - 1)) == 0);
+
+  return is_full ? inf_task_realloc (array, n < 16 ? 16 : 2 * n, size_bytes) : array;
+}
+
+/* Whether it is http or https, with a host, and has nothing that a URL can't have. */
+bool
+inf_fetch_is_url (const char *text, size_t length)
+{
+  char copy[INF_FETCH_MAX_URL_BYTES + 1];
+  size_t host = length > 7 && strncasecmp (text, "http://", 7) == 0    ? 7
+                : length > 8 && strncasecmp (text, "https://", 8) == 0 ? 8
+                                                                       : 0;
+  CURLU *url;
+  bool is_good;
+
+  /* libcurl would take http:///a for http://a */
+  if (host == 0 || length > INF_FETCH_MAX_URL_BYTES || strchr ("/?#", text[host]))
+    return false;
+  for (size_t i = 0; i < length; i++)
+    if ((unsigned char)text[i] <= ' ' || text[i] == 0x7f)
+      return false;
+  memcpy (copy, text, length);
+  copy[length] = '\0';
+  url = curl_url ();
+  is_good = url && curl_url_set (url, CURLUPART_URL, copy, 0) == CURLUE_OK;
+  curl_url_cleanup (url);
+  return is_good;
+}
+
+/**
+ * inf_fetch_list_add:
+ * @url: (array length=length): has to outlive @list
+ * @error: set to %INF_TASK_BAD_DATA where it is no URL
+ *
+ * What is there already is not added again.
+ */
+bool
+inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskError *error)
+{
+  uint32_t *index;
+
+  if (!inf_fetch_is_url (url, length))
+    return inf_task_error_set (error, INF_TASK_BAD_DATA,
+                               "expected an http or https URL, found \"%.*s\"",
+                               length < 80 ? (int)length : 80, url);
+  index = inf_text_table_insert (&list->by_text, url, length);
+  if (*index != INF_TEXT_TABLE_NEW)
+    return true;
+  *index = (uint32_t)list->n_urls;
+  list->urls = make_room (list->urls, list->n_urls, sizeof *list->urls);
+  list->urls[list->n_urls++] = (InfFetchUrl){ .text = url, .length = (uint32_t)length };
+  return true;
+}
+
+/**
+ * inf_fetch_list_add_lines:
+ * @name: the file's, for errors
+ * @text: (array length=size_bytes): a URL a line, with comments that begin with #; has to outlive
+ *   @list
+ * @error: set to %INF_TASK_BAD_DATA, with the line, where one is neither
+ */
+bool
+inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text, size_t size_bytes,
+                          InfTaskError *error)
+{
+  const char *end = text + size_bytes;
+
+  for (size_t line = 1; text < end; line++)
+    {
+      const char *line_end = memchr (text, '\n', (size_t)(end - text));
+      const char *next = line_end ? line_end + 1 : end;
+      InfTaskError problem = { .status = INF_TASK_OK };
+
+      line_end = line_end ? line_end : end;
+      while (text < line_end && isspace ((unsigned char)*text))
+        text++;
+      while (text < line_end && isspace ((unsigned char)line_end[-1]))
+        line_end--;
+      if (text < line_end && *text != '#'
+          && !inf_fetch_list_add (list, text, (size_t)(line_end - text), &problem))
+        return inf_task_error_set (error, problem.status, "%.256s, line %zu: %.200s", name, line,
+                                   problem.message);
+      text = next;
+    }
+  return true;
+}
+
+/* Returns: whether @url was still to be fetched, and now is not */
+bool
+inf_fetch_list_set_done (InfFetchList *list, const char *url, size_t length)
+{
+  const uint32_t *index = inf_text_table_find (&list->by_text, url, length);
+
+  if (!index || list->urls[*index].is_done)
+    return false;
+  list->urls[*index].is_done = true;
+  list->n_done++;
+  return true;
+}
+
+void
+inf_fetch_list_clear (InfFetchList *list)
+{
+  for (size_t i = 0; i < list->n_sites; i++)
+    free (list->sites[i].name);
+  free (list->urls);
+  free (list->sites);
+  free (list->queues);
+  inf_text_table_clear (&list->by_text);
+  inf_text_table_clear (&list->by_name);
+  *list = (InfFetchList){ .urls = NULL };
+}
+
+/* "PART HOST", with the host in small letters and without its port.
+ * Returns: its length */
+static size_t
+name_site (const InfFetchUrl *url, int part, char *ret_name)
+{
+  const char *end = url->text + url->length, *at;
+  const char *host = url->text + strlen (url->text[4] == ':' ? "http://" : "https://");
+  size_t length = 0, n = (size_t)sprintf (ret_name, "%d ", part);
+
+  while (host + length < end && !strchr ("/?#", host[length]))
+    length++;
+  at = memrchr (host, '@', length);
+  if (at)
+    length -= (size_t)(at + 1 - host);
+  host = at ? at + 1 : host;
+  for (size_t i = 0; i < length && (host[i] != ':' || *host == '['); i++)
+    {
+      ret_name[n++] = (char)tolower ((unsigned char)host[i]);
+      if (host[i] == ']')
+        break;
+    }
+  return n;
+}
+
+static uint32_t
+find_site (InfFetchList *list, const InfFetchUrl *url, int part, uint32_t max_out)
+{
+  char name[INF_FETCH_MAX_URL_BYTES + 16];
+  size_t length = name_site (url, part, name);
+  uint32_t *index = inf_text_table_find (&list->by_name, name, length);
+  InfFetchSite *site;
+
+  if (index)
+    return *index;
+  list->sites = make_room (list->sites, list->n_sites, sizeof *list->sites);
+  site = &list->sites[list->n_sites];
+  *site = (InfFetchSite){
+    .name = inf_task_alloc (length, 1), .first = NONE, .max_out = max_out, .part = (uint32_t)part
+  };
+  memcpy (site->name, name, length);
+  *inf_text_table_insert (&list->by_name, site->name, length) = (uint32_t)list->n_sites;
+  return (uint32_t)list->n_sites++;
+}
+
+/* Whether the site has something that may be fetched now. */
+static bool
+can_give (const InfFetchSite *site)
+{
+  return site->first != NONE && site->n_out < site->max_out;
+}
+
+/* Puts a site that can give behind the others, if it isn't there. */
+static void
+queue_site (InfFetchList *list, uint32_t index)
+{
+  InfFetchSite *site = &list->sites[index];
+  InfFetchQueue *queue = &list->queues[site->part];
+
+  if (site->is_queued || !can_give (site))
+    return;
+  site->is_queued = true;
+  site->next = NONE;
+  if (queue->first == NONE)
+    queue->first = index;
+  else
+    list->sites[queue->last].next = index;
+  queue->last = index;
+}
+
+/**
+ * inf_fetch_list_deal:
+ * @list: with all its URLs, and those that are done already
+ * @n_ranks: who will ask for them
+ * @is_static: each rank has a part of the list, of equal length, and its share of @per_host
+ * @per_host: how many URLs of a host may be out at once
+ */
+void
+inf_fetch_list_deal (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host)
+{
+  size_t n_left = list->n_urls - list->n_done, n_dealt = 0;
+
+  list->n_ranks = n_ranks;
+  list->is_static = is_static;
+  list->n_waiting = n_left;
+  list->queues = inf_task_alloc ((size_t)n_ranks + 1, sizeof *list->queues);
+  for (int i = 0; i <= n_ranks; i++)
+    list->queues[i] = (InfFetchQueue){ NONE, NONE };
+  for (size_t i = 0; i < list->n_urls; i++)
+    {
+      InfFetchUrl *url = &list->urls[i];
+      InfFetchSite *site;
+      int part = n_ranks;
+      uint32_t max_out = per_host;
+
+      if (url->is_done)
+        continue;
+      if (is_static)
+        {
+          part = (int)(n_dealt++ * (size_t)n_ranks / n_left);
+          max_out = (per_host + (uint32_t)(n_ranks - 1 - part)) / (uint32_t)n_ranks;
+        }
+      url->site = find_site (list, url, part, max_out > 0 ? max_out : 1);
+      url->next = NONE;
+      site = &list->sites[url->site];
+      if (site->first == NONE)
+        site->first = (uint32_t)i;
+      else
+        list->urls[site->last].next = (uint32_t)i;
+      site->last = (uint32_t)i;
+      queue_site (list, url->site);
+    }
+}
+
+/* The queue that @rank takes from next: its own, that of no rank, that of another. */
+static InfFetchQueue *
+choose_queue (const InfFetchList *list, int rank)
+{
+  if (list->queues[rank].first != NONE || list->is_static)
+    return &list->queues[rank];
+  for (int i = 0; i <= list->n_ranks; i++)
+    {
+      InfFetchQueue *queue = &list->queues[(list->n_ranks + i) % (list->n_ranks + 1)];
+
+      if (queue->first != NONE)
+        return queue;
+    }
+  return &list->queues[rank];
+}
+
+/**
+ * inf_fetch_list_take:
+ * @rank: who will fetch it
+ *
+ * Returns: (nullable): a URL to be fetched now; its site is to be given back afterwards
+ */
+const InfFetchUrl *
+inf_fetch_list_take (InfFetchList *list, int rank)
+{
+  InfFetchQueue *queue = list->n_waiting > 0 ? choose_queue (list, rank) : NULL;
+  uint32_t index = queue ? queue->first : NONE;
+  InfFetchSite *site;
+  const InfFetchUrl *url;
+
+  if (index == NONE)
+    return NULL;
+  site = &list->sites[index];
+  url = &list->urls[site->first];
+  site->first = url->next;
+  site->n_out++;
+  list->n_waiting--;
+  if (can_give (site) && site->part == (uint32_t)rank)
+    return url;
+  queue->first = site->next;
+  site->is_queued = false;
+  site->part = (uint32_t)rank;
+  queue_site (list, index);
+  return url;
+}
+
+/* One of the site's URLs has been fetched. */
+void
+inf_fetch_list_give_back (InfFetchList *list, uint32_t site)
+{
+  list->sites[site].n_out--;
+  queue_site (list, site);
+}

@@ -1,0 +1,262 @@
+#include "tasks/fetch/inf-fetch-output.h"
+
+#include "tasks/fetch/inf-fetch-line.h"
+#include "tasks/fetch/inf-fetch-messages.h"
+#include "tasks/inf-output-file.h"
+#include "tasks/inf-task-memory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* More than that is not put together: the ranks' parts are brought home as they are. */
+#define MAX_JOINED_BYTES (UINT64_C (256) << 20)
+#define PIECE_BYTES (1 << 20)
+#define WHOLE_PATH "fetch.jsonl"
+#define PARTS_PATTERN "fetch-[0-9]*.jsonl"
+#define TAKEN_PATH "fetch-0.taken"
+
+static bool
+fail (const InfFetchOutput *output, InfTaskError *error)
+{
+  return inf_task_error_set (error, INF_TASK_IO, "can't write %s: %s", output->path,
+                             strerror (errno));
+}
+
+/* Takes the lines of an earlier output over, and their URLs off the list. A last line that was cut
+ * off is left out. */
+static bool
+take_over (InfOutputFile *file, InfFetchList *list, const char *path, InfTaskError *error)
+{
+  FILE *earlier = fopen (path, "re");
+  char *line = NULL, *url = NULL;
+  size_t capacity = 0, url_capacity = 0, number = 0, length;
+  ssize_t n;
+
+  if (!earlier)
+    return inf_task_error_set (error, INF_TASK_IO, "can't open %.380s: %s", path, strerror (errno));
+  while ((n = getline (&line, &capacity, earlier)) > 0 && line[n - 1] == '\n')
+    {
+      number++;
+      if (capacity > url_capacity)
+        {
+          url_capacity = capacity;
+          url = inf_task_realloc (url, url_capacity, 1);
+        }
+      if (!inf_fetch_line_get_url (line, (size_t)n - 1, url, &length))
+        {
+          inf_task_error_set (error, INF_TASK_BAD_DATA,
+                              "%.256s, line %zu: expected a line that taskfetch wrote", path,
+                              number);
+          break;
+        }
+      /* in the parts of a run that was ended while it put them together, lines are there twice */
+      if (inf_fetch_list_set_done (list, url, length)
+          && !inf_output_file_write (file, line, (size_t)n, error))
+        break;
+    }
+  if (ferror (earlier))
+    inf_task_error_set (error, INF_TASK_IO, "can't read %.380s: %s", path, strerror (errno));
+  fclose (earlier);
+  free (line);
+  free (url);
+  return error->status == INF_TASK_OK;
+}
+
+/* Whether taskfetch has named it, unlike somebody's fetch-2026-01-01.jsonl */
+static bool
+is_part (const char *path)
+{
+  int length = 0;
+
+  sscanf (path, "fetch-%*4[0-9]%n-after-%*[0-9]%n", &length, &length);
+  return strcmp (path + length, ".jsonl") == 0;
+}
+
+/* Writes all lines that are taken over to TAKEN_PATH. */
+static void
+gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *resume, int n_resume,
+                InfTaskError *error)
+{
+  InfOutputFile file;
+  bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
+
+  for (int i = 0; i < n_resume && is_good; i++)
+    is_good = take_over (&file, list, resume[i], error);
+  glob (PARTS_PATTERN, 0, NULL, &output->left);
+  for (size_t i = 0; i < output->left.gl_pathc && is_good; i++)
+    if (is_part (output->left.gl_pathv[i]))
+      is_good = take_over (&file, list, output->left.gl_pathv[i], error);
+  if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
+    fprintf (stderr, "taskfetch: %zu of %zu URLs are taken over from an earlier run\n",
+             list->n_done, list->n_urls);
+  inf_output_file_discard (&file);
+}
+
+/**
+ * inf_fetch_output_open:
+ * @output: (out): a file called fetch-RANK.jsonl, or fetch-RANK-after-N.jsonl where N lines are
+ *   taken over: the earlier run's files, which may be on another machine, keep their names
+ * @list: rank 0's list, off which it takes what is in @resume, and in parts that lie here
+ * @resume: earlier outputs
+ * @error: the same on all ranks
+ *
+ * Collective.
+ */
+bool
+inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
+                       const char *const *resume, int n_resume, InfTaskError *error)
+{
+  *output = (InfFetchOutput){ .fd = -1 };
+  output->lines = open_memstream (&output->text, &output->text_bytes);
+  if (!output->lines)
+    abort ();
+  if (task->rank == 0)
+    gather_earlier (output, list, resume, n_resume, error);
+  if (!inf_task_agree (task, error))
+    return false;
+
+  uint32_t n_taken = (uint32_t)list->n_done;
+  MPI_Bcast (&n_taken, 1, MPI_UINT32_T, 0, task->comm);
+  if (n_taken > 0)
+    snprintf (output->stem, sizeof output->stem, "fetch-%d-after-%" PRIu32, task->rank, n_taken);
+  else
+    snprintf (output->stem, sizeof output->stem, "fetch-%d", task->rank);
+  snprintf (output->path, sizeof output->path, "%s.jsonl", output->stem);
+  if (task->rank == 0 && rename (TAKEN_PATH, output->path) < 0)
+    fail (output, error);
+  output->fd
+      = open (output->path,
+              O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (task->rank == 0 ? 0 : O_TRUNC), 0666);
+  if (output->fd < 0)
+    inf_task_error_set (error, INF_TASK_IO, "can't create %s: %s", output->path, strerror (errno));
+  else
+    output->size_bytes = (uint64_t)lseek (output->fd, 0, SEEK_END);
+  return inf_task_agree (task, error);
+}
+
+/* Appends whole lines, or nothing of them. */
+static bool
+append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskError *error)
+{
+  for (size_t n_written = 0; n_written < size_bytes;)
+    {
+      ssize_t n = write (output->fd, text + n_written, size_bytes - n_written);
+
+      if (n < 0 && errno == EINTR)
+        continue;
+      if (n < 0)
+        {
+          fail (output, error);
+          if (ftruncate (output->fd, (off_t)output->size_bytes) < 0)
+            return false;
+          return false;
+        }
+      n_written += (size_t)n;
+    }
+  output->size_bytes += size_bytes;
+  return true;
+}
+
+/* Puts the lines that have been written into the file. */
+bool
+inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
+{
+  bool is_written;
+
+  if (ftello (output->lines) == 0)
+    return true;
+  fflush (output->lines);
+  is_written = append (output, output->text, output->text_bytes, error);
+  rewind (output->lines);
+  return is_written;
+}
+
+/* Rank 0 appends what @rank sends, which ends with an empty message. */
+static void
+receive_lines (InfFetchOutput *output, const InfTask *task, int rank, char *piece,
+               InfTaskError *error)
+{
+  int n;
+
+  do
+    {
+      MPI_Status status;
+
+      MPI_Recv (piece, PIECE_BYTES, MPI_BYTE, rank, INF_FETCH_TAG_LINES, task->comm, &status);
+      MPI_Get_count (&status, MPI_BYTE, &n);
+      if (error->status == INF_TASK_OK)
+        append (output, piece, (size_t)n, error);
+    }
+  while (n > 0);
+}
+
+static void
+send_lines (const InfFetchOutput *output, const InfTask *task, char *piece, InfTaskError *error)
+{
+  ssize_t n;
+  uint64_t offset = 0;
+
+  do
+    {
+      n = pread (output->fd, piece, PIECE_BYTES, (off_t)offset);
+      if (n < 0)
+        inf_task_error_set (error, INF_TASK_IO, "can't read %s again: %s", output->path,
+                            strerror (errno));
+      n = n < 0 ? 0 : n;
+      offset += (uint64_t)n;
+      MPI_Send (piece, (int)n, MPI_BYTE, 0, INF_FETCH_TAG_LINES, task->comm);
+    }
+  while (n > 0);
+}
+
+/**
+ * inf_fetch_output_join:
+ * @output: with all its lines
+ * @error: the same on all ranks
+ *
+ * Collective: makes one fetch.jsonl of the parts, unless they are long: then they stay.
+ */
+bool
+inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError *error)
+{
+  uint64_t n_bytes = task->rank == 0 ? 0 : output->size_bytes;
+  char *piece;
+
+  MPI_Allreduce (MPI_IN_PLACE, &n_bytes, 1, MPI_UINT64_T, MPI_SUM, task->comm);
+  if (n_bytes > MAX_JOINED_BYTES)
+    return true;
+  piece = inf_task_alloc (PIECE_BYTES, 1);
+  if (task->rank > 0)
+    send_lines (output, task, piece, error);
+  for (int i = 1; i < task->n_ranks && task->rank == 0; i++)
+    receive_lines (output, task, i, piece, error);
+  free (piece);
+  if (task->rank == 0 && error->status == INF_TASK_OK && rename (output->path, WHOLE_PATH) < 0)
+    fail (output, error);
+  if (!inf_task_agree (task, error))
+    return false;
+  if (task->rank > 0)
+    unlink (output->path);
+  else
+    snprintf (output->path, sizeof output->path, WHOLE_PATH);
+  for (size_t i = 0; i < output->left.gl_pathc; i++)
+    if (is_part (output->left.gl_pathv[i]))
+      unlink (output->left.gl_pathv[i]);
+  return true;
+}
+
+void
+inf_fetch_output_close (InfFetchOutput *output)
+{
+  if (output->fd >= 0)
+    close (output->fd);
+  if (output->lines)
+    fclose (output->lines);
+  free (output->text);
+  globfree (&output->left);
+  *output = (InfFetchOutput){ .fd = -1 };
+}

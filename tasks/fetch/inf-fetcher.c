@@ -1,0 +1,823 @@
+#include "tasks/fetch/inf-fetcher.h"
+
+#include "config.h"
+#include "tasks/fetch/inf-body-spool.h"
+#include "tasks/fetch/inf-fetch-list.h"
+#include "tasks/fetch/inf-http-head.h"
+#include "tasks/inf-json-text.h"
+#include "tasks/fetch/inf-robots-cache.h"
+#include "tasks/inf-task-memory.h"
+#include "tasks/fetch/inf-warc.h"
+
+#include <curl/curl.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+/* The way of a URL:
+ *
+ *   added → ready → (robots.txt) → in a transfer → (its record is written) → its line is written
+ *             ↑                        │                  │
+ *             ├──── asleep ←── an error that may pass     │
+ *             └─────────────────────── a redirect ←───────┘
+ *
+ * Redirects are followed here, not by libcurl, so that each answer has a record, and each host's
+ * robots.txt is asked for. */
+
+#define SOFTWARE "taskfetch/" INF_VERSION
+#define MAX_REDIRECTS 10
+#define MIN_SPEED_BYTES_S 1024L
+/* A server that asks for more patience is not asked again. */
+#define MAX_RETRY_AFTER_S 60
+/* So much of bodies is put into the archive before transfers have their turn again. */
+#define MAX_WRITE_BYTES ((size_t)1 << 20)
+#define SHA256_TEXT_SIZE (2 * 32 + 1)
+
+typedef struct Fetch Fetch;
+typedef struct Transfer Transfer;
+
+/* A URL of the list, or the robots.txt of one. */
+struct Fetch
+{
+  Fetch *next;
+  char *url;
+  char *location; /* where it is fetched from: @url, or where that redirects to */
+  uint32_t site;
+  InfRobotsEntry *robots; /* whose robots.txt it is; NULL for a URL of the list */
+  unsigned n_retries;
+  unsigned n_redirects;
+  int64_t due_ms; /* where it is asleep */
+};
+
+/* One of the places for what is fetched at the same time, with all that needs memory. */
+struct Transfer
+{
+  Transfer *next;
+  InfFetcher *fetcher;
+  Fetch *fetch;
+  CURL *easy;
+  char curl_error[CURL_ERROR_SIZE];
+  char problem[160]; /* why it was given up here; empty: it wasn't */
+  struct timespec started;
+  InfHttpHead head;
+  EVP_MD_CTX *payload;
+  uint64_t body_bytes;
+
+  /* with --bodies, and of a robots.txt */
+  InfBodySpool body;
+  EVP_MD_CTX *block;
+  char *archived_head; /* NULL until the body begins */
+  size_t archived_head_bytes;
+  uint64_t n_archived_bytes;
+  bool is_record_begun;
+  char payload_sha256[SHA256_TEXT_SIZE];
+};
+
+typedef struct
+{
+  Fetch *first;
+  Fetch *last;
+} Queue;
+
+struct InfFetcher
+{
+  const InfFetchOptions *options;
+  int rank;
+  const char *host;
+  FILE *lines;
+  CURLM *multi;
+  EVP_MD *sha256;
+  InfWarc warc;
+  InfTaskError error; /* a file's: nothing can go on then */
+
+  Queue ready;
+  Queue asleep;
+  uint32_t n_asleep;
+  int64_t next_due_ms;
+  InfRobotsCache robots;
+
+  Transfer *transfers; /* all of them */
+  Transfer *free_transfers;
+  Transfer *to_archive;
+  Transfer **to_archive_end;
+
+  uint32_t *finished;
+  size_t n_finished;
+  size_t finished_capacity;
+  InfFetchTotals totals;
+};
+
+static int64_t
+now_ms (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static void
+queue_push (Queue *queue, Fetch *fetch)
+{
+  fetch->next = NULL;
+  if (queue->first)
+    queue->last->next = fetch;
+  else
+    queue->first = fetch;
+  queue->last = fetch;
+}
+
+static Fetch *
+queue_pop (Queue *queue)
+{
+  Fetch *fetch = queue->first;
+
+  if (fetch)
+    queue->first = fetch->next;
+  return fetch;
+}
+
+static Fetch *
+fetch_new (const char *url, size_t length, uint32_t site, InfRobotsEntry *robots)
+{
+  Fetch *fetch = inf_task_alloc (1, sizeof *fetch);
+
+  *fetch = (Fetch){ .url = inf_task_alloc (length + 1, 1), .site = site, .robots = robots };
+  memcpy (fetch->url, url, length);
+  fetch->url[length] = '\0';
+  fetch->location = fetch->url;
+  return fetch;
+}
+
+static void
+fetch_free (Fetch *fetch)
+{
+  if (fetch->location != fetch->url)
+    free (fetch->location);
+  free (fetch->url);
+  free (fetch);
+}
+
+static void
+finish_sha256 (EVP_MD_CTX *digest, char *ret_text)
+{
+  unsigned char bytes[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+
+  EVP_DigestFinal_ex (digest, bytes, &size);
+  for (unsigned i = 0; i < 32; i++)
+    {
+      ret_text[2 * i] = "0123456789abcdef"[bytes[i] >> 4];
+      ret_text[2 * i + 1] = "0123456789abcdef"[bytes[i] & 15];
+    }
+  ret_text[64] = '\0';
+}
+
+static void
+write_field (InfFetcher *self, const char *key, const char *text)
+{
+  fprintf (self->lines, ", \"%s\": ", key);
+  inf_json_write_string (self->lines, text, strlen (text));
+}
+
+/* Writes @fetch's line, the last that is heard of it.
+ * @transfer: (nullable): what came of it; NULL where it was not even tried
+ * @problem: (nullable): why there is no answer */
+static void
+finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const char *problem)
+{
+  FILE *lines = self->lines;
+  struct timespec started;
+  struct tm utc;
+  char time_text[32];
+
+  if (transfer)
+    started = transfer->started;
+  else
+    clock_gettime (CLOCK_REALTIME, &started);
+  gmtime_r (&started.tv_sec, &utc);
+  strftime (time_text, sizeof time_text, "%Y-%m-%dT%H:%M:%S", &utc);
+  fputs_unlocked ("{\"url\": ", lines);
+  inf_json_write_string (lines, fetch->url, strlen (fetch->url));
+  if (problem)
+    write_field (self, "error", problem);
+  else
+    {
+      long status = 0;
+      curl_off_t connect_us = 0, first_byte_us = 0, total_us = 0;
+
+      curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+      curl_easy_getinfo (transfer->easy, CURLINFO_CONNECT_TIME_T, &connect_us);
+      curl_easy_getinfo (transfer->easy, CURLINFO_STARTTRANSFER_TIME_T, &first_byte_us);
+      curl_easy_getinfo (transfer->easy, CURLINFO_TOTAL_TIME_T, &total_us);
+      fprintf (lines, ", \"status\": %ld, \"bytes\": %" PRIu64, status, transfer->body_bytes);
+      if (!self->options->head)
+        fprintf (lines, ", \"sha256\": \"%s\"", transfer->payload_sha256);
+      fprintf (lines, ", \"seconds\": {\"connect\": %.6f, \"first_byte\": %.6f, \"total\": %.6f}",
+               (double)connect_us / 1e6, (double)first_byte_us / 1e6, (double)total_us / 1e6);
+    }
+  if (fetch->n_redirects > 0)
+    write_field (self, "final_url", fetch->location);
+  fprintf (lines, ", \"redirects\": %u, \"retries\": %u, \"time\": \"%s.%03ldZ\", \"rank\": %d",
+           fetch->n_redirects, fetch->n_retries, time_text, started.tv_nsec / 1000000, self->rank);
+  write_field (self, "host", self->host);
+  if (!problem)
+    {
+      fputs_unlocked (", \"headers\": ", lines);
+      inf_http_head_write_json (&transfer->head, lines);
+    }
+  fputs_unlocked ("}\n", lines);
+
+  self->totals.n_answered += !problem;
+  self->totals.n_failed += problem != NULL;
+  if (self->n_finished == self->finished_capacity)
+    {
+      self->finished_capacity = 2 * self->finished_capacity + 64;
+      self->finished
+          = inf_task_realloc (self->finished, self->finished_capacity, sizeof *self->finished);
+    }
+  self->finished[self->n_finished++] = fetch->site;
+  fetch_free (fetch);
+}
+
+/* Everybody who waited for @entry's robots.txt may go on. */
+static void
+wake_waiting (InfFetcher *self, InfRobotsEntry *entry)
+{
+  for (Fetch *fetch = entry->waiting, *next; fetch; fetch = next)
+    {
+      next = fetch->next;
+      queue_push (&self->ready, fetch);
+    }
+  entry->waiting = NULL;
+}
+
+/* The end of a robots.txt. Without one, by any status of 400 to 499, everything may be fetched. */
+static void
+finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *problem)
+{
+  InfRobotsEntry *entry = fetch->robots;
+  size_t size_bytes = (size_t)transfer->body.size_bytes;
+  char *text = NULL;
+  long status = 0;
+
+  curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+  if (problem || status >= 500)
+    {
+      entry->state = INF_ROBOTS_UNREACHABLE;
+      if (problem)
+        snprintf (entry->problem, sizeof entry->problem, "robots.txt can't be read: %.120s",
+                  problem);
+      else
+        snprintf (entry->problem, sizeof entry->problem, "robots.txt can't be read: status %ld",
+                  status);
+    }
+  else
+    {
+      if (status != 200)
+        size_bytes = 0;
+      text = inf_task_alloc (size_bytes + 1, 1);
+      if (inf_body_spool_read (&transfer->body, 0, text, size_bytes, &self->error))
+        inf_robots_cache_learn (&self->robots, entry, text, size_bytes);
+      free (text);
+    }
+  wake_waiting (self, entry);
+  fetch_free (fetch);
+}
+
+/* Returns: the length of scheme, host and port in @url */
+static size_t
+origin_length (const char *url)
+{
+  const char *host = strstr (url, "://") + 3;
+
+  return (size_t)(host - url) + strcspn (host, "/?#");
+}
+
+/* Whether @fetch may begin. Otherwise it is finished, or waits for a robots.txt. */
+static bool
+consult_robots (InfFetcher *self, Fetch *fetch)
+{
+  size_t length = origin_length (fetch->location);
+  const char *path = fetch->location + length;
+  InfRobotsEntry *entry;
+
+  if (self->options->ignore_robots || fetch->robots)
+    return true;
+  entry = inf_robots_cache_get (&self->robots, fetch->location, length);
+  if (entry->state == INF_ROBOTS_KNOWN
+      && inf_robots_allow (&entry->rules, *path == '/' ? path : "/"))
+    return true;
+  if (entry->state >= INF_ROBOTS_KNOWN)
+    {
+      finish_fetch (self, fetch, NULL,
+                    entry->state == INF_ROBOTS_KNOWN ? "robots.txt asks not to fetch it"
+                                                     : entry->problem);
+      return false;
+    }
+  if (entry->state == INF_ROBOTS_UNKNOWN)
+    {
+      char *url;
+
+      if (asprintf (&url, "%s/robots.txt", entry->origin) < 0)
+        abort ();
+      queue_push (&self->ready, fetch_new (url, strlen (url), 0, entry));
+      free (url);
+      entry->state = INF_ROBOTS_ASKED;
+    }
+  fetch->next = entry->waiting;
+  entry->waiting = fetch;
+  return false;
+}
+
+static void
+begin_transfer (InfFetcher *self, Fetch *fetch)
+{
+  Transfer *transfer = self->free_transfers;
+  CURL *easy = transfer->easy;
+  bool is_head = self->options->head && !fetch->robots;
+
+  self->free_transfers = transfer->next;
+  transfer->fetch = fetch;
+  transfer->problem[0] = transfer->curl_error[0] = '\0';
+  transfer->body_bytes = 0;
+  transfer->is_record_begun = false;
+  inf_http_head_reset (&transfer->head);
+  inf_body_spool_reset (&transfer->body);
+  EVP_DigestInit_ex (transfer->payload, self->sha256, NULL);
+  clock_gettime (CLOCK_REALTIME, &transfer->started);
+  curl_easy_setopt (easy, CURLOPT_URL, fetch->location);
+  curl_easy_setopt (easy, CURLOPT_NOBODY, is_head ? 1L : 0L);
+  if (!is_head)
+    curl_easy_setopt (easy, CURLOPT_HTTPGET, 1L);
+  /* of a robots.txt, only the end is of interest */
+  curl_easy_setopt (easy, CURLOPT_FOLLOWLOCATION, fetch->robots ? 1L : 0L);
+  curl_multi_add_handle (self->multi, easy);
+}
+
+static void
+release_transfer (Transfer *transfer)
+{
+  free (transfer->archived_head);
+  transfer->archived_head = NULL;
+  transfer->fetch = NULL;
+  inf_body_spool_reset (&transfer->body);
+  transfer->next = transfer->fetcher->free_transfers;
+  transfer->fetcher->free_transfers = transfer;
+}
+
+/* The headers as they are archived are known once the body begins: its digest begins with them. */
+static bool
+begin_block (Transfer *transfer)
+{
+  FILE *memory = open_memstream (&transfer->archived_head, &transfer->archived_head_bytes);
+
+  if (!memory)
+    return inf_task_error_set (&transfer->fetcher->error, INF_TASK_IO, "no memory for headers");
+  inf_http_head_write_archived (&transfer->head, memory);
+  fclose (memory);
+  EVP_DigestInit_ex (transfer->block, transfer->fetcher->sha256, NULL);
+  EVP_DigestUpdate (transfer->block, transfer->archived_head, transfer->archived_head_bytes);
+  return true;
+}
+
+static size_t
+on_header (char *line, size_t size, size_t n, void *data)
+{
+  Transfer *transfer = data;
+
+  if (inf_http_head_add_line (&transfer->head, line, size * n))
+    return size * n;
+  snprintf (transfer->problem, sizeof transfer->problem, "its headers are longer than %zu bytes",
+            INF_HTTP_HEAD_MAX_BYTES);
+  return 0;
+}
+
+/* Keeps a piece of the body. Returning another number than it has ends the transfer. */
+static size_t
+on_body (char *data, size_t size, size_t n, void *user_data)
+{
+  Transfer *transfer = user_data;
+  InfFetcher *self = transfer->fetcher;
+  uint64_t max_bytes = self->options->max_size_bytes;
+  bool is_robots = transfer->fetch->robots != NULL;
+  curl_off_t announced = -1;
+
+  size *= n;
+  if (is_robots)
+    {
+      /* the rest of an endless one isn't read */
+      if (transfer->body.size_bytes + size > INF_ROBOTS_MAX_BYTES)
+        return 0;
+      return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
+    }
+  if (transfer->body_bytes == 0)
+    curl_easy_getinfo (transfer->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &announced);
+  transfer->body_bytes += size;
+  if (transfer->body_bytes > max_bytes || (announced > 0 && (uint64_t)announced > max_bytes))
+    {
+      snprintf (transfer->problem, sizeof transfer->problem,
+                "its body is longer than %" PRIu64 " bytes", max_bytes);
+      return 0;
+    }
+  EVP_DigestUpdate (transfer->payload, data, size);
+  if (!self->options->bodies)
+    return size;
+  if (!transfer->archived_head && !begin_block (transfer))
+    return 0;
+  EVP_DigestUpdate (transfer->block, data, size);
+  return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
+}
+
+/* Follows a redirect, or finishes: the answer is kept where it has to be. */
+static void
+settle_answer (InfFetcher *self, Transfer *transfer)
+{
+  Fetch *fetch = transfer->fetch;
+  char *target = NULL;
+
+  self->totals.n_body_bytes += transfer->body_bytes;
+  curl_easy_getinfo (transfer->easy, CURLINFO_REDIRECT_URL, &target);
+  if (!target)
+    finish_fetch (self, fetch, transfer, NULL);
+  else if (fetch->n_redirects == MAX_REDIRECTS)
+    finish_fetch (self, fetch, transfer, "it redirects more than 10 times");
+  else if (!inf_fetch_is_url (target, strlen (target)))
+    finish_fetch (self, fetch, transfer, "it redirects to what is no http or https URL");
+  else
+    {
+      char *location = strdup (target);
+
+      if (!location)
+        abort ();
+      if (fetch->location != fetch->url)
+        free (fetch->location);
+      fetch->location = location;
+      fetch->n_redirects++;
+      queue_push (&self->ready, fetch);
+    }
+  release_transfer (transfer);
+}
+
+/* Whether the same may go well later; curl's own --retry counts the same ones, and broken
+ * connections. */
+static bool
+may_pass (CURLcode code, long status)
+{
+  switch (code)
+    {
+    case CURLE_OK:
+      return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
+    case CURLE_COULDNT_RESOLVE_PROXY:
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_GOT_NOTHING:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_HTTP2:
+    case CURLE_HTTP2_STREAM:
+      return true;
+    default:
+      return false;
+    }
+}
+
+/* Puts @transfer's URL to sleep, if there is any sense in trying again. */
+static bool
+try_later (InfFetcher *self, Transfer *transfer, CURLcode code)
+{
+  Fetch *fetch = transfer->fetch;
+  curl_off_t wait_s = 0;
+  long status = 0;
+
+  curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+  if (transfer->problem[0] || fetch->n_retries >= self->options->retries
+      || !may_pass (code, status))
+    return false;
+  if (code == CURLE_OK)
+    curl_easy_getinfo (transfer->easy, CURLINFO_RETRY_AFTER, &wait_s);
+  if (wait_s > MAX_RETRY_AFTER_S)
+    return false;
+  if (wait_s <= 0)
+    wait_s = 1 << fetch->n_retries;
+  fetch->due_ms = now_ms () + 1000 * (wait_s < MAX_RETRY_AFTER_S ? wait_s : MAX_RETRY_AFTER_S);
+  if (!self->asleep.first || fetch->due_ms < self->next_due_ms)
+    self->next_due_ms = fetch->due_ms;
+  fetch->n_retries++;
+  queue_push (&self->asleep, fetch);
+  self->n_asleep++;
+  release_transfer (transfer);
+  return true;
+}
+
+/* libcurl is done with @transfer. */
+static void
+end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
+{
+  Fetch *fetch = transfer->fetch;
+  const char *problem = NULL;
+
+  curl_multi_remove_handle (self->multi, transfer->easy);
+  if (self->error.status != INF_TASK_OK || try_later (self, transfer, code))
+    return;
+  if (transfer->problem[0])
+    problem = transfer->problem;
+  else if (code != CURLE_OK && !(fetch->robots && code == CURLE_WRITE_ERROR))
+    problem = transfer->curl_error[0] ? transfer->curl_error : curl_easy_strerror (code);
+  if (fetch->robots || problem)
+    {
+      if (fetch->robots)
+        finish_robots (self, fetch, transfer, problem);
+      else
+        finish_fetch (self, fetch, transfer, problem);
+      release_transfer (transfer);
+      return;
+    }
+  finish_sha256 (transfer->payload, transfer->payload_sha256);
+  if (!self->options->bodies)
+    {
+      settle_answer (self, transfer);
+      return;
+    }
+  if (!transfer->archived_head && !begin_block (transfer))
+    return;
+  transfer->next = NULL;
+  *self->to_archive_end = transfer;
+  self->to_archive_end = &transfer->next;
+}
+
+static bool
+begin_record (InfFetcher *self, Transfer *transfer)
+{
+  char block_sha256[SHA256_TEXT_SIZE];
+  InfWarcResponse response = { .url = transfer->fetch->location,
+                               .date = transfer->started,
+                               .head = transfer->archived_head,
+                               .head_size_bytes = transfer->archived_head_bytes,
+                               .body_size_bytes = transfer->body.size_bytes,
+                               .block_sha256 = block_sha256,
+                               .payload_sha256 = transfer->payload_sha256 };
+
+  finish_sha256 (transfer->block, block_sha256);
+  transfer->n_archived_bytes = 0;
+  transfer->is_record_begun = true;
+  return inf_warc_begin_response (&self->warc, &response, &self->error);
+}
+
+/* Puts what is complete into the archive, a megabyte at most: a long body must not let the
+ * connections of others time out. */
+static void
+archive_some (InfFetcher *self)
+{
+  char piece[1 << 16];
+  size_t n_written = 0;
+
+  while (self->to_archive && n_written < MAX_WRITE_BYTES)
+    {
+      Transfer *transfer = self->to_archive;
+      uint64_t n_left;
+      size_t n;
+
+      if (!transfer->is_record_begun && !begin_record (self, transfer))
+        return;
+      n_left = transfer->body.size_bytes - transfer->n_archived_bytes;
+      n = n_left < sizeof piece ? (size_t)n_left : sizeof piece;
+      if (!inf_body_spool_read (&transfer->body, transfer->n_archived_bytes, piece, n, &self->error)
+          || !inf_warc_add (&self->warc, piece, n, &self->error))
+        return;
+      transfer->n_archived_bytes += n;
+      n_written += n + 1024;
+      if (n < n_left)
+        continue;
+      if (!inf_warc_end_record (&self->warc, &self->error))
+        return;
+      self->to_archive = transfer->next;
+      if (!self->to_archive)
+        self->to_archive_end = &self->to_archive;
+      settle_answer (self, transfer);
+    }
+}
+
+static void
+wake_sleepers (InfFetcher *self)
+{
+  Queue asleep = self->asleep;
+  int64_t now = asleep.first ? now_ms () : 0;
+
+  if (!asleep.first || now < self->next_due_ms)
+    return;
+  self->asleep = (Queue){ NULL, NULL };
+  self->next_due_ms = INT64_MAX;
+  for (Fetch *fetch; (fetch = queue_pop (&asleep));)
+    if (fetch->due_ms <= now)
+      {
+        queue_push (&self->ready, fetch);
+        self->n_asleep--;
+      }
+    else
+      {
+        queue_push (&self->asleep, fetch);
+        if (fetch->due_ms < self->next_due_ms)
+          self->next_due_ms = fetch->due_ms;
+      }
+}
+
+/**
+ * inf_fetcher_step:
+ * @error: set to %INF_TASK_IO where a file can't be written: then it is over
+ *
+ * Does what can be done without waiting.
+ */
+bool
+inf_fetcher_step (InfFetcher *self, InfTaskError *error)
+{
+  CURLMsg *message;
+  int n_running, n_messages;
+
+  wake_sleepers (self);
+  while (self->free_transfers && self->ready.first)
+    {
+      Fetch *fetch = queue_pop (&self->ready);
+
+      if (consult_robots (self, fetch))
+        begin_transfer (self, fetch);
+    }
+  curl_multi_perform (self->multi, &n_running);
+  while ((message = curl_multi_info_read (self->multi, &n_messages)))
+    if (message->msg == CURLMSG_DONE)
+      {
+        Transfer *transfer;
+        CURLcode code = message->data.result;
+
+        curl_easy_getinfo (message->easy_handle, CURLINFO_PRIVATE, &transfer);
+        end_transfer (self, transfer, code);
+      }
+  archive_some (self);
+  if (self->error.status == INF_TASK_OK)
+    return true;
+  *error = self->error;
+  return false;
+}
+
+/* Waits until there is something to do, for @max_ms at most. */
+void
+inf_fetcher_wait (InfFetcher *self, int max_ms)
+{
+  if (self->to_archive || (self->free_transfers && self->ready.first))
+    return;
+  if (self->asleep.first)
+    {
+      int64_t left_ms = self->next_due_ms - now_ms ();
+
+      max_ms = left_ms < 0 ? 0 : left_ms < max_ms ? (int)left_ms : max_ms;
+    }
+  curl_multi_poll (self->multi, NULL, 0, max_ms, NULL);
+}
+
+/* @url is fetched as soon as there is a place. */
+void
+inf_fetcher_add (InfFetcher *self, const char *url, size_t length, uint32_t site)
+{
+  queue_push (&self->ready, fetch_new (url, length, site, NULL));
+}
+
+/**
+ * inf_fetcher_take_finished:
+ * @ret_sites: (out) (transfer none): the sites of the URLs that were finished since the last call;
+ *   valid until the next step
+ *
+ * Returns: how many there are
+ */
+size_t
+inf_fetcher_take_finished (InfFetcher *self, const uint32_t **ret_sites)
+{
+  size_t n = self->n_finished;
+
+  *ret_sites = self->finished;
+  self->n_finished = 0;
+  return n;
+}
+
+/* How many URLs wait until they are tried again. */
+uint32_t
+inf_fetcher_get_n_asleep (const InfFetcher *self)
+{
+  return self->n_asleep;
+}
+
+const InfFetchTotals *
+inf_fetcher_get_totals (const InfFetcher *self)
+{
+  return &self->totals;
+}
+
+static void
+init_transfer (InfFetcher *self, Transfer *transfer)
+{
+  CURL *easy = curl_easy_init ();
+
+  *transfer = (Transfer){
+    .fetcher = self, .easy = easy, .payload = EVP_MD_CTX_new (), .block = EVP_MD_CTX_new ()
+  };
+  if (!easy || !transfer->payload || !transfer->block)
+    abort ();
+  inf_body_spool_init (&transfer->body);
+  curl_easy_setopt (easy, CURLOPT_PRIVATE, transfer);
+  curl_easy_setopt (easy, CURLOPT_ERRORBUFFER, transfer->curl_error);
+  curl_easy_setopt (easy, CURLOPT_HEADERFUNCTION, on_header);
+  curl_easy_setopt (easy, CURLOPT_HEADERDATA, transfer);
+  curl_easy_setopt (easy, CURLOPT_WRITEFUNCTION, on_body);
+  curl_easy_setopt (easy, CURLOPT_WRITEDATA, transfer);
+  curl_easy_setopt (easy, CURLOPT_USERAGENT, SOFTWARE);
+  curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all that libcurl can unpack */
+  curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt (easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt (easy, CURLOPT_MAXREDIRS, 5L);
+  curl_easy_setopt (easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+  curl_easy_setopt (easy, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt (easy, CURLOPT_CONNECTTIMEOUT, (long)self->options->timeout_s);
+  curl_easy_setopt (easy, CURLOPT_LOW_SPEED_LIMIT, MIN_SPEED_BYTES_S);
+  curl_easy_setopt (easy, CURLOPT_LOW_SPEED_TIME, (long)self->options->timeout_s);
+  transfer->next = self->free_transfers;
+  self->free_transfers = transfer;
+}
+
+/**
+ * inf_fetcher_new:
+ * @options: have to outlive it
+ * @rank: this rank, for the lines
+ * @host: its host, for the lines
+ * @stem: how the archive's name begins
+ * @lines: gets a line of JSON for each URL
+ * @error: set to %INF_TASK_IO where the archive can't be created
+ *
+ * Returns: (transfer full): a fetcher, also where it failed
+ */
+InfFetcher *
+inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, const char *stem,
+                 FILE *lines, InfTaskError *error)
+{
+  InfFetcher *self = inf_task_alloc (1, sizeof *self);
+
+  curl_global_init (CURL_GLOBAL_DEFAULT);
+  *self = (InfFetcher){ .options = options,
+                        .rank = rank,
+                        .host = host,
+                        .lines = lines,
+                        .multi = curl_multi_init (),
+                        .sha256 = EVP_MD_fetch (NULL, "SHA256", NULL),
+                        .warc.fd = -1 };
+  if (!self->multi || !self->sha256)
+    abort ();
+  self->to_archive_end = &self->to_archive;
+  self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
+  for (uint64_t i = 0; i < options->concurrency; i++)
+    init_transfer (self, &self->transfers[i]);
+  if (options->bodies)
+    inf_warc_open (&self->warc, stem, SOFTWARE, error);
+  return self;
+}
+
+static void
+free_queue (Queue *queue)
+{
+  for (Fetch *fetch; (fetch = queue_pop (queue));)
+    fetch_free (fetch);
+}
+
+/* Gives up what is not finished. */
+void
+inf_fetcher_free (InfFetcher *self)
+{
+  for (uint64_t i = 0; i < self->options->concurrency; i++)
+    {
+      Transfer *transfer = &self->transfers[i];
+
+      curl_multi_remove_handle (self->multi, transfer->easy);
+      curl_easy_cleanup (transfer->easy);
+      EVP_MD_CTX_free (transfer->payload);
+      EVP_MD_CTX_free (transfer->block);
+      inf_http_head_clear (&transfer->head);
+      inf_body_spool_clear (&transfer->body);
+      free (transfer->archived_head);
+      if (transfer->fetch)
+        fetch_free (transfer->fetch);
+    }
+  for (size_t i = 0; i < self->robots.n_entries; i++)
+    wake_waiting (self, self->robots.entries[i]);
+  free_queue (&self->ready);
+  free_queue (&self->asleep);
+  inf_robots_cache_clear (&self->robots);
+  inf_warc_close (&self->warc);
+  EVP_MD_free (self->sha256);
+  curl_multi_cleanup (self->multi);
+  curl_global_cleanup ();
+  free (self->transfers);
+  free (self->finished);
+  free (self);
+}

@@ -1,0 +1,168 @@
+#include "tasks/fetch/inf-http-head.h"
+
+#include "tasks/inf-json-text.h"
+#include "tasks/inf-task-memory.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+void
+inf_http_head_reset (InfHttpHead *head)
+{
+  head->size_bytes = 0;
+  head->is_whole = false;
+}
+
+void
+inf_http_head_clear (InfHttpHead *head)
+{
+  free (head->text);
+  *head = (InfHttpHead){ .text = NULL };
+}
+
+/**
+ * inf_http_head_add_line:
+ * @line: (array length=size_bytes): the next one, with its line end
+ *
+ * A status line begins anew: before the answer there may be others, such as "100 Continue".
+ *
+ * Returns: false where the head is longer than %INF_HTTP_HEAD_MAX_BYTES
+ */
+bool
+inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_bytes)
+{
+  size_t needed;
+
+  if (size_bytes >= 5 && memcmp (line, "HTTP/", 5) == 0)
+    inf_http_head_reset (head);
+  if (head->is_whole)
+    return true;
+  needed = head->size_bytes + size_bytes;
+  if (needed > INF_HTTP_HEAD_MAX_BYTES)
+    return false;
+  if (needed > head->capacity_bytes)
+    {
+      head->capacity_bytes = 2 * needed;
+      head->text = inf_task_realloc (head->text, head->capacity_bytes, 1);
+    }
+  memcpy (head->text + head->size_bytes, line, size_bytes);
+  head->size_bytes = needed;
+  head->is_whole = size_bytes > 0 && (*line == '\r' || *line == '\n');
+  return true;
+}
+
+/* A header's line, in parts. */
+typedef struct
+{
+  const char *line;
+  const char *end; /* without the line end */
+  const char *name_end;
+  const char *value;
+} Header;
+
+/* The next line after @at that has a name, and @at moved behind it. */
+static bool
+next_header (const InfHttpHead *head, size_t *at, Header *ret_header)
+{
+  while (*at < head->size_bytes)
+    {
+      const char *line = head->text + *at;
+      const char *next = memchr (line, '\n', head->size_bytes - *at);
+      const char *end = next ? next : head->text + head->size_bytes, *colon;
+
+      *at = next ? (size_t)(next + 1 - head->text) : head->size_bytes;
+      while (end > line && isspace ((unsigned char)end[-1]))
+        end--;
+      colon = memchr (line, ':', (size_t)(end - line));
+      if (!colon || colon == line || isspace ((unsigned char)*line))
+        continue;
+      *ret_header = (Header){ line, end, colon, colon + 1 };
+      while (ret_header->value < end && isspace ((unsigned char)*ret_header->value))
+        ret_header->value++;
+      return true;
+    }
+  return false;
+}
+
+/* Where the headers begin. */
+static size_t
+skip_status_line (const InfHttpHead *head)
+{
+  const char *end = head->size_bytes > 0 ? memchr (head->text, '\n', head->size_bytes) : NULL;
+
+  return end ? (size_t)(end + 1 - head->text) : head->size_bytes;
+}
+
+/* [["content-type", "text/html"], ...]: in their order, and a name may come several times. */
+void
+inf_http_head_write_json (const InfHttpHead *head, FILE *file)
+{
+  size_t at = skip_status_line (head);
+  bool is_first = true;
+  Header header;
+
+  putc_unlocked ('[', file);
+  while (next_header (head, &at, &header))
+    {
+      char name[128];
+      size_t length = (size_t)(header.name_end - header.line);
+
+      length = length < sizeof name ? length : sizeof name;
+      for (size_t i = 0; i < length; i++)
+        name[i] = (char)tolower ((unsigned char)header.line[i]);
+      fputs_unlocked (is_first ? "[" : ", [", file);
+      inf_json_write_string (file, name, length);
+      fputs_unlocked (", ", file);
+      inf_json_write_string (file, header.value, (size_t)(header.end - header.value));
+      putc_unlocked (']', file);
+      is_first = false;
+    }
+  putc_unlocked (']', file);
+}
+
+static bool
+is_named (const Header *header, const char *name)
+{
+  size_t length = (size_t)(header->name_end - header->line);
+
+  return length == strlen (name) && strncasecmp (header->line, name, length) == 0;
+}
+
+static bool
+has_header (const InfHttpHead *head, const char *name)
+{
+  size_t at = skip_status_line (head);
+  Header header;
+
+  while (next_header (head, &at, &header))
+    if (is_named (&header, name))
+      return true;
+  return false;
+}
+
+/* The head as it stands before a body that was unpacked: headers that no longer hold for that are
+ * called X-Crawler-…, as in the archives of Common Crawl. What came by HTTP/2 is written as
+ * HTTP/1.1, as readers of archives expect it. */
+void
+inf_http_head_write_archived (const InfHttpHead *head, FILE *file)
+{
+  size_t at = skip_status_line (head);
+  const char *reason = at > 0 ? memchr (head->text, ' ', at) : NULL;
+  bool is_packed = has_header (head, "content-encoding");
+  Header header;
+
+  fputs ("HTTP/1.1", file);
+  for (const char *c = reason; c && c < head->text + at && *c != '\r' && *c != '\n'; c++)
+    putc_unlocked (*c, file);
+  fputs ("\r\n", file);
+  while (next_header (head, &at, &header))
+    {
+      if (is_named (&header, "content-encoding") || is_named (&header, "transfer-encoding")
+          || (is_packed && is_named (&header, "content-length")))
+        fputs ("X-Crawler-", file);
+      fwrite (header.line, 1, (size_t)(header.end - header.line), file);
+      fputs ("\r\n", file);
+    }
+  fputs ("\r\n", file);
+}

@@ -1,0 +1,100 @@
+#include "tasks/fetch/inf-robots-cache.h"
+
+#include "tasks/inf-task-memory.h"
+#include "tasks/fetch/inf-text-table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A list may name a million hosts, and each may send half a megabyte of rules. */
+#define MAX_ENTRIES 1024
+#define MAX_SIZE_BYTES ((size_t)64 << 20)
+
+static void
+remove_entry (InfRobotsCache *cache, size_t index)
+{
+  InfRobotsEntry *entry = cache->entries[index];
+
+  cache->size_bytes -= entry->rules.size_bytes;
+  inf_robots_clear (&entry->rules);
+  free (entry->origin);
+  free (entry);
+  cache->entries[index] = cache->entries[--cache->n_entries];
+}
+
+/* Gives up what was not used for the longest time, as long as there is too much. */
+static void
+make_room (InfRobotsCache *cache)
+{
+  while (cache->n_entries >= MAX_ENTRIES || cache->size_bytes > MAX_SIZE_BYTES)
+    {
+      size_t oldest = cache->n_entries;
+
+      for (size_t i = 0; i < cache->n_entries; i++)
+        {
+          const InfRobotsEntry *entry = cache->entries[i];
+          bool is_older
+              = oldest == cache->n_entries || entry->last_used < cache->entries[oldest]->last_used;
+
+          if (entry->state >= INF_ROBOTS_KNOWN && !entry->waiting && is_older)
+            oldest = i;
+        }
+      if (oldest == cache->n_entries)
+        return;
+      remove_entry (cache, oldest);
+    }
+}
+
+/**
+ * inf_robots_cache_get:
+ * @origin: (array length=length): scheme, host and port, such as "http://oak:8080"
+ *
+ * Returns: (transfer none): what is known of it, perhaps nothing; valid until the next call, or as
+ *   long as somebody waits for it
+ */
+InfRobotsEntry *
+inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)
+{
+  uint64_t hash = inf_text_hash (origin, length);
+  InfRobotsEntry *entry;
+
+  for (size_t i = 0; i < cache->n_entries; i++)
+    {
+      entry = cache->entries[i];
+      if (entry->hash == hash && strncmp (entry->origin, origin, length) == 0
+          && entry->origin[length] == '\0')
+        {
+          entry->last_used = ++cache->clock;
+          return entry;
+        }
+    }
+  make_room (cache);
+  entry = inf_task_alloc (1, sizeof *entry);
+  *entry = (InfRobotsEntry){ .origin = inf_task_alloc (length + 1, 1),
+                             .hash = hash,
+                             .last_used = ++cache->clock };
+  memcpy (entry->origin, origin, length);
+  entry->origin[length] = '\0';
+  cache->entries = inf_task_realloc (cache->entries, cache->n_entries + 1, sizeof *cache->entries);
+  cache->entries[cache->n_entries++] = entry;
+  return entry;
+}
+
+/* @entry's robots.txt is @text; empty where there is none. */
+void
+inf_robots_cache_learn (InfRobotsCache *cache, InfRobotsEntry *entry, const char *text,
+                        size_t size_bytes)
+{
+  inf_robots_parse (text, size_bytes, "taskfetch", &entry->rules);
+  entry->state = INF_ROBOTS_KNOWN;
+  cache->size_bytes += entry->rules.size_bytes;
+}
+
+void
+inf_robots_cache_clear (InfRobotsCache *cache)
+{
+  while (cache->n_entries > 0)
+    remove_entry (cache, cache->n_entries - 1);
+  free (cache->entries);
+  *cache = (InfRobotsCache){ .entries = NULL };
+}

@@ -1,9 +1,0 @@
-#pragma once
-
-#include "tasks/inf-integer-options.h"
-#include "tasks/inf-integer-parser.h"
-#include "tasks/inf-task.h"
-
-bool inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,
-                              const InfIntegerSink *sink, double progress_share,
-                              uint64_t *ret_n_integers, InfTaskError *error);

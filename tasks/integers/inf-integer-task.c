@@ -1,0 +1,61 @@
+#include "tasks/integers/inf-integer-task.h"
+
+#include "config.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/**
+ * inf_integer_task_main:
+ * @argc: main's
+ * @argv: main's
+ * @name: the program's name
+ * @what: what it writes, such as "sum"
+ * @default_output: the output's name where none is given
+ * @run: the task
+ *
+ * All of main() that the tasks about integers share.
+ *
+ * Returns: the exit status, an #InfTaskStatus
+ */
+int
+inf_integer_task_main (int argc, char **argv, const char *name, const char *what,
+                       const char *default_output, InfIntegerTaskRun run)
+{
+  InfTask task;
+  InfIntegerOptions options = { .output = default_output };
+  InfTaskError error = { .status = INF_TASK_OK };
+
+  inf_integer_options_parse (argc, argv, default_output, &options, &error);
+  if (options.help || options.version)
+    {
+      if (inf_task_is_first_process () && options.help)
+        inf_integer_options_print_help (name, what, default_output);
+      else if (inf_task_is_first_process ())
+        printf ("%s %s\n", name, INF_VERSION);
+      return INF_TASK_OK;
+    }
+  inf_task_start (&task, name, &argc, &argv);
+  if (error.status == INF_TASK_OK)
+    run (&task, &options, &error);
+  return inf_task_finish (&task, &error);
+}
+
+/**
+ * inf_integer_task_summarize:
+ * @verb: what was done with the integers, such as "added"
+ * @n_integers: how many there were
+ * @n_digits: how long the result is
+ */
+void
+inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options, const char *verb,
+                            uint64_t n_integers, uint64_t n_digits)
+{
+  char text[INF_TASK_MESSAGE_SIZE];
+
+  snprintf (text, sizeof text,
+            "%s %" PRIu64 " integer%s on %d rank%s in %.4f s: %" PRIu64 " digit%s in %.256s", verb,
+            n_integers, n_integers == 1 ? "" : "s", task->n_ranks, task->n_ranks == 1 ? "" : "s",
+            inf_task_elapsed_s (task), n_digits, n_digits == 1 ? "" : "s", options->output);
+  inf_task_summarize (task, text);
+}
