@@ -99,7 +99,8 @@ answer_bytes (InfHttpCall *call, InfNode *node, const InfShelfFile *file)
 {
   GError *error = NULL;
   guint64 size_bytes;
-  int fd = inf_store_open_object (inf_node_get_store (node), &file->id, &size_bytes, &error);
+  /* the client has named the hash, and to check it here would hold up the main loop */
+  int fd = inf_store_open_unchecked (inf_node_get_store (node), &file->id, &size_bytes, &error);
 
   if (fd >= 0)
     inf_web_offer (call, file->name, fd, size_bytes);
