@@ -1,6 +1,7 @@
 #include "tests/system/grid-fixture.h"
 
-#define N_INTEGERS 3000
+/* enough for chunks, which the earlier release does not know */
+#define N_INTEGERS 200000
 
 /* A grid is updated one machine at a time: here elm has an earlier release. */
 static Grid *
@@ -50,18 +51,14 @@ test_files_go_both_ways (void)
   share (grid, "elm", "ash");
 }
 
-/* The earlier release knows nothing of a job network with every port. */
+/* Both have a version of the protocol for jobs in common. */
 static void
 test_a_job_runs_where_releases_agree (void)
 {
   g_autoptr (Grid) grid = start_mixed ();
 
-  compute (grid, "oak", "2");
-  compute (grid, "elm", "1");
-  grid_refused (grid, 5, "elm: its Infinity is too old: update it there", "oak", "run", "--nodes",
-                "3", "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 5, "its Infinity is too new for this one: update it here", "elm", "run",
-                "--nodes", "3", "taskadd", "--generate", "10", NULL);
+  compute (grid, "oak", "3");
+  compute (grid, "elm", "3");
   grid_await_no_strangers (grid);
 }
 
