@@ -501,8 +501,8 @@ inf_job_part_free (InfJobPart *part)
  * @part: what a host brought home
  * @error: as inf_db_fail()
  *
- * Replaces what the same host brought home in the same round before. It is forgotten when the job is
- * put that is over and kept.
+ * Replaces what the same host brought home in the same round before. It is forgotten when the job
+ * is put that is over and kept.
  *
  * Returns: whether it was written
  */
