@@ -190,11 +190,13 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 static void
 on_last_peer_dialled (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfSession) self = user_data;
+  g_autofree GWeakRef *session = user_data;
+  g_autoptr (InfSession) self = g_weak_ref_get (session);
   g_autoptr (GError) error = NULL;
 
+  g_weak_ref_clear (session);
   inf_links_connect_finish (INF_LINKS (source), result, &error);
-  if (!g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+  if (!self || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return;
   self->is_disowned = TRUE;
   g_signal_emit_by_name (self, "disowned");
@@ -209,8 +211,10 @@ ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
   if (!info || inf_gossip_count_others (gossip) > 0)
     return;
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
-  inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialled,
-                           g_object_ref (self));
+  /* the session must not outlive the parts that it borrows */
+  GWeakRef *session = g_new (GWeakRef, 1);
+  g_weak_ref_init (session, self);
+  inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialled, session);
 }
 
 /**
