@@ -34,7 +34,7 @@ is_being_fetched (InfHostLease *self)
   gint64 served_us
       = inf_files_get_served_us (self->context->files, inf_endpoint_get_peer_id (self->client));
 
-  return served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
+  return self->collected && served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
 }
 
 static gint64
