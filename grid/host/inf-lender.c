@@ -248,6 +248,32 @@ count_of_client (InfLender *self, const InfPeerId *client)
 }
 
 static void
+on_released (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
+}
+
+static gboolean
+is_unused_lease_of (InfHostLease *lease, const InfPeerId *client, const guint8 *job_id)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
+
+  return inf_host_lease_is_client (lease, client)
+         && memcmp (terms->job_id, job_id, sizeof terms->job_id) == 0
+         && inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING;
+}
+
+static void
+release_unused (InfLender *self, const InfPeerId *client, const guint8 *job_id)
+{
+  g_autoptr (GPtrArray) leases = inf_lender_list (self);
+
+  for (guint i = 0; i < leases->len; i++)
+    if (is_unused_lease_of (leases->pdata[i], client, job_id))
+      inf_host_lease_end_async (leases->pdata[i], NULL, on_released, NULL);
+}
+
+static void
 on_request (InfLinkCall *call, gpointer user_data)
 {
   InfLender *self = user_data;
@@ -291,6 +317,8 @@ on_request (InfLinkCall *call, gpointer user_data)
     return;
   g_autoptr (InfLease) lease
       = sign_lease (self, &request, &state, inf_link_call_get_public_key (call));
+  /* A job has one lease here. The release of an earlier one is lost when its client disconnects. */
+  release_unused (self, inf_link_call_get_peer_id (call), request.job_id);
   add_lease (self, lease, &request, inf_link_call_get_peer_id (call));
   inf_link_call_return (call, inf_lease_get_bytes (lease));
 }
@@ -529,22 +557,6 @@ on_close (InfLinkCall *call, gpointer user_data)
 }
 
 static void
-on_released (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
-}
-
-static gboolean
-is_unused_lease_of (InfHostLease *lease, const InfPeerId *client, const guint8 *job_id)
-{
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
-
-  return inf_host_lease_is_client (lease, client)
-         && memcmp (terms->job_id, job_id, sizeof terms->job_id) == 0
-         && inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING;
-}
-
-static void
 on_release (InfLinkCall *call, gpointer user_data)
 {
   InfLender *self = user_data;
@@ -557,10 +569,7 @@ on_release (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
-  g_autoptr (GPtrArray) leases = inf_lender_list (self);
-  for (guint i = 0; i < leases->len; i++)
-    if (is_unused_lease_of (leases->pdata[i], inf_link_call_get_peer_id (call), job_id))
-      inf_host_lease_end_async (leases->pdata[i], NULL, on_released, NULL);
+  release_unused (self, inf_link_call_get_peer_id (call), job_id);
   inf_link_call_return (call, NULL);
 }
 
