@@ -25,7 +25,7 @@ foreach id : app_ids
     output: id + '.addressed.metainfo.xml.in',
     command: [metainfo_program, '@INPUT@', '@OUTPUT@', get_option('web')])
   published = custom_target(id + '.published', input: id + '.metainfo.xml.in',
-    output: id + '.published.metainfo.xml',
+    output: id + '.published.metainfo.xml', build_by_default: true,
     command: [metainfo_program, '@INPUT@', '@OUTPUT@', 'https://example.org'])
   metainfo = i18n.merge_file(type: 'xml', po_dir: po_dir,
     input: addressed, output: id + '.metainfo.xml',
