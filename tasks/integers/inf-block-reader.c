@@ -114,7 +114,7 @@ keep_tail (InfBlockReader *reader, InfBlock *block, size_t cut)
  * @error: set to %INF_TASK_IO on failure
  *
  * A block without any white space grows until its one integer ends, but never past what the parser
- * takes: such a block is handed out as it is, for the parser to refuse.
+ * takes: such a block is handed out as it is, for the parser to refuse, and is the last.
  */
 bool
 inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
@@ -140,6 +140,8 @@ inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfTaskError *er
         {
           if (cut > 0)
             keep_tail (reader, block, cut);
+          else
+            reader->at_end = true;
           return true;
         }
       searched = block->size_bytes;
