@@ -449,3 +449,10 @@ inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result, GE
 {
   return g_task_propagate_boolean (G_TASK (result), error);
 }
+
+/* As inf_open_mpi_get_stdin_piece_bytes(), of a launcher that is prepared. */
+gsize
+inf_job_launcher_get_stdin_piece_bytes (InfJobLauncher *launcher)
+{
+  return inf_open_mpi_get_stdin_piece_bytes (launcher->mpi);
+}

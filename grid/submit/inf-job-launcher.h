@@ -43,5 +43,6 @@ void inf_job_launcher_stop_async (InfJobLauncher *launcher, GAsyncReadyCallback 
                                   gpointer user_data);
 gboolean inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                        GError **error);
+gsize inf_job_launcher_get_stdin_piece_bytes (InfJobLauncher *launcher);
 
 G_END_DECLS

@@ -411,8 +411,10 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 open_stdin (InfJobRunner *self, int *ret_fd, GError **error)
 {
+  gsize piece_bytes = inf_job_launcher_get_stdin_piece_bytes (self->launcher);
+
   if (self->in)
-    return (*ret_fd = inf_job_stdin_open (self->in, error)) >= 0;
+    return (*ret_fd = inf_job_stdin_open (self->in, piece_bytes, error)) >= 0;
   if (!inf_job_get_spec (self->job)->needs_stdin)
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
