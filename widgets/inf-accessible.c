@@ -1,6 +1,34 @@
 #include "widgets/inf-accessible.h"
 
-/* What GTK 4.8 and libadwaita 1.2 leave out for screen readers. */
+/* What GTK and libadwaita leave out for screen readers. */
+
+static gboolean
+name_menu_item (GSignalInvocationHint *hint, guint n_values, const GValue *values, gpointer data)
+{
+  GtkAccessible *item = g_value_get_object (values);
+  g_autofree char *text = NULL;
+
+  if (!g_str_equal (G_OBJECT_TYPE_NAME (item), "GtkModelButton"))
+    return TRUE;
+  g_object_get (item, "text", &text, NULL);
+  gtk_accessible_reset_relation (item, GTK_ACCESSIBLE_RELATION_LABELLED_BY);
+  gtk_accessible_update_property (item, GTK_ACCESSIBLE_PROPERTY_LABEL, text, -1);
+  return TRUE;
+}
+
+/**
+ * inf_accessible_name_menu_items:
+ *
+ * From now on, the items of every menu get a name as they appear: GTK 4.18 gives them none.
+ */
+void
+inf_accessible_name_menu_items (void)
+{
+  g_autoptr (GTypeClass) with_signals = g_type_class_ref (GTK_TYPE_WIDGET);
+
+  g_signal_add_emission_hook (g_signal_lookup ("map", G_TYPE_FROM_CLASS (with_signals)), 0,
+                              name_menu_item, NULL, NULL);
+}
 
 static void
 hide_unseen (GObject *stack, GParamSpec *pspec, gpointer user_data)
@@ -31,13 +59,16 @@ inf_accessible_follow_stack (GtkWidget *stack)
 static void
 hide_unrevealed (GObject *revealer, GParamSpec *pspec, gpointer user_data)
 {
-  gtk_accessible_update_state (GTK_ACCESSIBLE (revealer), GTK_ACCESSIBLE_STATE_HIDDEN,
+  /* not the revealer itself: that is on the screen all along, so GTK 4.18 would show it again */
+  GtkWidget *child = gtk_revealer_get_child (GTK_REVEALER (revealer));
+
+  gtk_accessible_update_state (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_STATE_HIDDEN,
                                !gtk_revealer_get_reveal_child (GTK_REVEALER (revealer)), -1);
 }
 
 /**
  * inf_accessible_follow_revealer:
- * @revealer: a GtkRevealer
+ * @revealer: a GtkRevealer with its child
  *
  * Tells assistive technology that what is not revealed is hidden.
  */

@@ -5,6 +5,7 @@
 #include "widgets/app/inf-sidebar.h"
 #include "widgets/app/inf-sign-in.h"
 #include "widgets/chat/inf-chat-page.h"
+#include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-label.h"
 #include "widgets/inf-spinner.h"
@@ -35,6 +36,7 @@ inf_widgets_init (void)
   gtk_css_provider_load_from_resource (provider, "/org/infinitygrid/widgets/style.css");
   gtk_style_context_add_provider_for_display (display, GTK_STYLE_PROVIDER (provider),
                                               GTK_STYLE_PROVIDER_PRIORITY_APPLICATION);
+  inf_accessible_name_menu_items ();
   g_type_ensure (INF_TYPE_ADAPTIVE);
   g_type_ensure (INF_TYPE_CHAT_PAGE);
   g_type_ensure (INF_TYPE_CREDITS_LABEL);

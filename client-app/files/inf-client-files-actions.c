@@ -2,6 +2,8 @@
 #include "client-app/files/inf-file-words.h"
 #include "common/inf-error.h"
 
+#include "widgets/inf-question.h"
+
 #include <glib/gi18n.h>
 
 #define UNDO_S 6
@@ -131,7 +133,7 @@ static void
 do_fetch (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (user_data));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (adw_message_dialog_new (
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (
       window, _ ("Fetch a File"),
       _ ("Its SHA-256, as whoever has it can copy it: 64 digits and letters from a to f.")));
   GtkWidget *entry = gtk_entry_new ();

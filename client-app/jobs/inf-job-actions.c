@@ -1,5 +1,7 @@
 #include "client-app/jobs/inf-job-actions.h"
 
+#include "widgets/inf-question.h"
+
 #include <adwaita.h>
 #include <glib/gi18n.h>
 
@@ -124,7 +126,7 @@ ask (GtkWidget *origin, InfClientModel *model, InfJobItem *item, const char *hea
      const char *body, const char *keep, const char *answer, const char *act)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (origin));
-  GtkWidget *dialog = adw_message_dialog_new (window, heading, body);
+  GtkWidget *dialog = inf_question_new (window, heading, body);
 
   adw_message_dialog_add_responses (ADW_MESSAGE_DIALOG (dialog), "keep", keep, answer, act, NULL);
   adw_message_dialog_set_response_appearance (ADW_MESSAGE_DIALOG (dialog), answer,

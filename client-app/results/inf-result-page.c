@@ -5,6 +5,7 @@
 #include "client-app/results/inf-output-row.h"
 #include "client-app/results/inf-result-save.h"
 #include "common/inf-error.h"
+#include "widgets/inf-question.h"
 
 #include <glib/gi18n.h>
 
@@ -300,7 +301,7 @@ do_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   InfResultPage *self = user_data;
   const char *name = inf_result_item_get_name (self->item);
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self)));
-  GtkWidget *dialog = adw_message_dialog_new (window, NULL, NULL);
+  GtkWidget *dialog = inf_question_new (window, NULL, NULL);
 
   adw_message_dialog_format_heading (ADW_MESSAGE_DIALOG (dialog), _ ("Remove “%s”?"), name);
   adw_message_dialog_set_body (ADW_MESSAGE_DIALOG (dialog),

@@ -122,7 +122,7 @@ test_offline_says_that_jobs_wait (InfClientFixture *fixture, gconstpointer data)
   GtkWidget *notice;
 
   open_jobs (fixture);
-  notice = inf_gui_test_find (fixture->root, GTK_TYPE_REVEALER, NULL);
+  notice = gtk_widget_get_first_child (inf_gui_test_find (fixture->root, GTK_TYPE_REVEALER, NULL));
   gtk_test_accessible_assert_state (notice, GTK_ACCESSIBLE_STATE_HIDDEN, TRUE);
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "disconnected from its grid"));

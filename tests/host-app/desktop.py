@@ -297,7 +297,7 @@ class App:
     @staticmethod
     def read_entry(node):
         text = node.get_text_iface()
-        return text.get_text(0, text.get_character_count()) if text and node.get_editable_text_iface() else None
+        return Atspi.Text.get_text(text, 0, text.get_character_count()) if text and node.get_editable_text_iface() else None
 
     def choose(self, name, item):
         """In the row of that name, which opens a list of what there is to choose."""

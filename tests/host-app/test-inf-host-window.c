@@ -174,7 +174,8 @@ test_plots_move_while_they_are_seen (InfHostFixture *fixture, gconstpointer data
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7.20 credits an hour"));
   inf_host_fixture_shoot (fixture, "earnings");
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
-  inf_host_window_show_page (fixture->window, "home");
+  inf_desktop_node_forget_calls (fixture->node);
+  inf_host_window_show_page (fixture->window, "sharing");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Resources1.Unsubscribe"));
 }
 

@@ -57,13 +57,13 @@ test_a_network_falls_apart_and_heals (void)
   grid_talker_await (oak, "said", "text", "again");
 }
 
-/* Kills all that are called so. */
+/* Kills all whose name matches. */
 static void
 kill_processes (Grid *grid, const char *host, const char *name)
 {
   const char *const argv[]
       = { "sh", "-c",
-          "for p in /proc/[0-9]*; do grep -qs $0 $p/comm && kill -9 ${p#/proc/}; done; true", name,
+          "for p in /proc/[0-9]*; do grep -Eqs $0 $p/comm && kill -9 ${p#/proc/}; done; true", name,
           NULL };
   int status;
 
@@ -87,7 +87,7 @@ test_who_dies_holds_up_nobody (void)
   /* a process of the pair, or what has started both: the visit goes on by link, and nothing is lost
    */
   kill_processes (grid, "elm", "infinity-chat-r");
-  kill_processes (grid, "ash", "mpiexec");
+  kill_processes (grid, "ash", "mpiexec|prterun");
   grid_talker_say (elm, "still here");
   grid_talker_await (ash, "said", "text", "still here");
   grid_talker_await (elm, "way", "way", "link");

@@ -83,6 +83,21 @@ go_down (GtkWidget *root, GHashTable *lists, GHashTable *reached)
   gtk_widget_grab_focus (first);
 }
 
+/* Since libadwaita 1.7, Tab leads to one button of a view switcher, and arrows to the others. */
+static void
+go_sideways (GtkWidget *root, GHashTable *reached)
+{
+  GtkWidget *first = gtk_root_get_focus (GTK_ROOT (root));
+  GtkWidget *switcher = first ? gtk_widget_get_ancestor (first, ADW_TYPE_VIEW_SWITCHER) : NULL;
+
+  for (GtkDirectionType way = GTK_DIR_LEFT; switcher && way <= GTK_DIR_RIGHT; way++)
+    {
+      for (guint i = 0; i < MOST_STEPS && gtk_widget_child_focus (switcher, way); i++)
+        g_hash_table_add (reached, gtk_root_get_focus (GTK_ROOT (root)));
+      gtk_widget_grab_focus (first);
+    }
+}
+
 /* Returns: (transfer full): all that have had the focus once */
 static GHashTable *
 walk_with_keys (GtkWidget *root)
@@ -95,6 +110,7 @@ walk_with_keys (GtkWidget *root)
     {
       g_hash_table_add (reached, gtk_root_get_focus (GTK_ROOT (root)));
       go_down (root, lists, reached);
+      go_sideways (root, reached);
     }
   return reached;
 }

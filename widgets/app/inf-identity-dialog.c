@@ -1,5 +1,7 @@
 #include "widgets/app/inf-identity-dialog.h"
 
+#include "widgets/inf-question.h"
+
 #include <adwaita.h>
 #include <glib/gi18n.h>
 
@@ -54,8 +56,8 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
 static void
 ask_for_passphrase (Request *request)
 {
-  GtkWidget *widget = adw_message_dialog_new (request->parent, _ ("Passphrase of the Identity"),
-                                              _ ("The file is sealed with a passphrase."));
+  GtkWidget *widget = inf_question_new (request->parent, _ ("Passphrase of the Identity"),
+                                        _ ("The file is sealed with a passphrase."));
   AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (widget);
   GtkWidget *entry = gtk_password_entry_new ();
 

@@ -1,5 +1,7 @@
 #include "widgets/app/inf-leave.h"
 
+#include "widgets/inf-question.h"
+
 #include <adwaita.h>
 #include <glib/gi18n.h>
 
@@ -24,7 +26,7 @@ on_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 void
 inf_leave_ask (GtkWindow *window, const char *heading, const char *body, InfLeaveFunc leave)
 {
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (adw_message_dialog_new (window, heading, body));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (window, heading, body));
 
   g_object_set_data (G_OBJECT (dialog), "leave", leave);
   adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "stop", _ ("_Stop Now"),

@@ -4,6 +4,7 @@
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/inf-phrases.h"
+#include "widgets/inf-question.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -80,7 +81,7 @@ static AdwMessageDialog *
 make_dialog (InfSettingsWindow *self, const char *heading, const char *body, const char *verb)
 {
   AdwMessageDialog *dialog
-      = ADW_MESSAGE_DIALOG (adw_message_dialog_new (GTK_WINDOW (self), heading, body));
+      = ADW_MESSAGE_DIALOG (inf_question_new (GTK_WINDOW (self), heading, body));
 
   adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "do", verb, NULL);
   adw_message_dialog_set_default_response (dialog, "do");

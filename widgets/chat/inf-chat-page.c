@@ -2,6 +2,7 @@
 
 #include "widgets/chat/inf-chat-view.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-question.h"
 
 #include <glib/gi18n.h>
 
@@ -188,8 +189,8 @@ static void
 on_open_another (InfChatPage *self)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self)));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (adw_message_dialog_new (
-      window, _ ("Open a Room"), _ ("Everybody in this grid can enter it.")));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (
+      inf_question_new (window, _ ("Open a Room"), _ ("Everybody in this grid can enter it.")));
   GtkWidget *entry = gtk_entry_new ();
 
   gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);
