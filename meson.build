@@ -71,6 +71,7 @@ subdir('results')
 subdir('tasks')
 subdir('lab')
 subdir('daemon')
+subdir('client')
 subdir('cli')
 if has_apps
   subdir('widgets')

@@ -22,7 +22,7 @@ from gi.repository import Gio, GLib
 N_SUPERNODES = 8
 FOUND_TIMEOUT_S = 60
 ECHO_PORT = 7
-KIND_OF_FILES_LIST = 73  # as discovery/files/inf-shelf.c has it
+KIND_OF_FILES_LIST = 73  # as discovery/files/inf-owner-files.c has it
 
 
 def content(host, number):

@@ -1,6 +1,6 @@
 #include "cli/inf-completion.h"
 
-#include "cli/inf-client.h"
+#include "client/inf-client.h"
 #include "common/inf-json.h"
 
 #include <string.h>

@@ -2,7 +2,6 @@ cli_src = files(
   'chat/inf-chat-screen.c',
   'chat/inf-chat-talk.c',
   'chat/inf-chat-text.c',
-  'inf-client.c',
   'commands/inf-cmd-away.c',
   'commands/inf-cmd-chat.c',
   'commands/inf-cmd-credits.c',
@@ -43,8 +42,8 @@ cli_src = files(
   'inf-terminal.c',
   'inf-text.c',
   'inf-transfer-watch.c')
-# all but the lab is a client of infinityd and uses common and the generated client alone
-cli_deps = [common_dep, dbus_dep, gio_dep, json_dep, lab_dep, math_dep]
+# all but the lab is a client of infinityd and uses common/ and client/ alone
+cli_deps = [node_client_dep, json_dep, lab_dep, math_dep]
 
 cli_lib = static_library('inf-cli', cli_src,
   include_directories: root_inc, dependencies: cli_deps)

@@ -4,7 +4,7 @@
     <file preprocess="xml-stripblanks" alias="inf-client-credits.ui">credits/inf-client-credits.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-files.ui">files/inf-client-files.ui</file>
     <file preprocess="xml-stripblanks" alias="help.ui">inf-client-help.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-client-job.ui">jobs/inf-client-job.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-job-page.ui">jobs/inf-job-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-jobs.ui">jobs/inf-client-jobs.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-results.ui">results/inf-client-results.ui</file>
     <file preprocess="xml-stripblanks">inf-client-settings.ui</file>

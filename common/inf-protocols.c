@@ -28,7 +28,7 @@ inf_protocols_get_own (void)
  *   above 0 when this one is
  */
 int
-inf_protocols_compare (const InfProtocols *theirs, InfProtocol protocol)
+inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)
 {
   if (theirs->newest[protocol] < own.oldest[protocol])
     return -1;

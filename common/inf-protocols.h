@@ -5,7 +5,7 @@
 G_BEGIN_DECLS
 
 /**
- * InfProtocol:
+ * InfProtocolKind:
  * @INF_PROTOCOL_LINKS: the frames of a link
  * @INF_PROTOCOL_JOBS: what a submitter and its hosts say about leases, and the network between
  *   them; 2: with every port; 3: one process without mpiexec
@@ -19,14 +19,14 @@ typedef enum
   INF_PROTOCOL_LINKS,
   INF_PROTOCOL_JOBS,
   INF_PROTOCOL_FILES,
-} InfProtocol;
+} InfProtocolKind;
 
 #define INF_N_PROTOCOLS (INF_PROTOCOL_FILES + 1)
 #define INF_PROTOCOLS_SIZE_BYTES (2 * INF_N_PROTOCOLS)
 
 /**
  * InfProtocols:
- * @oldest: the oldest version of each #InfProtocol that a node speaks
+ * @oldest: the oldest version of each #InfProtocolKind that a node speaks
  * @newest: the newest one; it speaks all between them too
  */
 typedef struct
@@ -36,7 +36,7 @@ typedef struct
 } InfProtocols;
 
 const InfProtocols *inf_protocols_get_own (void);
-int inf_protocols_compare (const InfProtocols *theirs, InfProtocol protocol);
+int inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol);
 
 void inf_protocols_to_bytes (const InfProtocols *protocols,
                              guint8 ret_bytes[INF_PROTOCOLS_SIZE_BYTES]);

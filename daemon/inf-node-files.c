@@ -10,10 +10,10 @@ inf_node_init_files (InfNode *node)
 
   node->traffic = inf_traffic_new (traffic_path);
   node->folders = inf_shared_folders_new (node->state_dir, node->store);
-  node->shelf = inf_shelf_new (path, node->store);
-  inf_shared_folders_start (node->folders, node->shelf);
-  node->transfers = inf_transfers_new (node->store, node->shelf);
-  node->copies = inf_copies_new ();
+  node->owner_files = inf_owner_files_new (path, node->store);
+  inf_shared_folders_start (node->folders, node->owner_files);
+  node->transfers = inf_transfer_queue_new (node->store, node->owner_files);
+  node->copies = inf_copy_tracker_new ();
 }
 
 void
@@ -25,7 +25,7 @@ inf_node_clear_files (InfNode *node)
     inf_traffic_save (node->traffic);
   g_clear_pointer (&node->traffic, inf_traffic_unref);
   g_clear_pointer (&node->folders, inf_shared_folders_free);
-  g_clear_pointer (&node->shelf, inf_shelf_free);
+  g_clear_pointer (&node->owner_files, inf_owner_files_free);
 }
 
 InfStore *
@@ -34,10 +34,10 @@ inf_node_get_store (InfNode *node)
   return node->store;
 }
 
-InfShelf *
-inf_node_get_shelf (InfNode *node)
+InfOwnerFiles *
+inf_node_get_owner_files (InfNode *node)
 {
-  return node->shelf;
+  return node->owner_files;
 }
 
 InfSharedFolders *
@@ -46,13 +46,13 @@ inf_node_get_folders (InfNode *node)
   return node->folders;
 }
 
-InfTransfers *
+InfTransferQueue *
 inf_node_get_transfers (InfNode *node)
 {
   return node->transfers;
 }
 
-InfCopies *
+InfCopyTracker *
 inf_node_get_copies (InfNode *node)
 {
   return node->copies;

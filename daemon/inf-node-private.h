@@ -6,7 +6,7 @@
 #include "daemon/inf-node.h"
 #include "daemon/inf-suspend-inhibitor.h"
 #include "daemon/owner/inf-owner.h"
-#include "daemon/session/inf-outcomes.h"
+#include "daemon/session/inf-result-writer.h"
 #include "daemon/session/inf-session.h"
 
 G_BEGIN_DECLS
@@ -26,19 +26,19 @@ struct _InfNode
   InfTaskCatalogue *tasks;
   InfSharedFolders *folders;
   InfTraffic *traffic;
-  InfShelf *shelf; /* what its owner keeps in the store */
-  InfTransfers *transfers;
-  InfCopies *copies; /* what clients have copied */
+  InfOwnerFiles *owner_files; /* what its owner keeps in the store */
+  InfTransferQueue *transfers;
+  InfCopyTracker *copies; /* what clients have copied */
   InfResults *results;
-  InfOutcomes *outcomes;
+  InfResultWriter *result_writer;
   InfSandboxReport *report; /* NULL before the start */
   char *obstacle;           /* NULL when jobs can be contained */
   InfSession *session;      /* NULL while disconnected, or in no grid */
 
-  InfOwner *owner;         /* when the machine is lent */
-  InfResources *resources; /* what it is used for */
-  InfAbsence *absence;     /* when it is not here */
-  InfRequests *requests;   /* what its owner is asked */
+  InfOwner *owner;            /* when the machine is lent */
+  InfUsageMonitor *resources; /* what it is used for */
+  InfAbsence *absence;        /* when it is not here */
+  InfApproval *requests;      /* what its owner is asked */
   InfSuspendInhibitor *inhibitor;
 
   InfConnection connection; /* how it stands with its grid */

@@ -9,7 +9,7 @@ jobs_ticks (gpointer user_data)
 {
   InfNode *self = user_data;
 
-  return inf_resources_get_jobs_ticks (self->resources);
+  return inf_usage_monitor_get_jobs_ticks (self->resources);
 }
 
 static guint64
@@ -190,7 +190,7 @@ inf_node_describe_sensors (InfNode *node)
 gboolean
 inf_node_answer_request (InfNode *node, guint64 id, const char *answer, GError **error)
 {
-  const InfRequest *request = inf_requests_get (node->requests, id);
+  const InfRequest *request = inf_approval_get (node->requests, id);
   InfSettings settings = node->settings;
 
   if (!g_str_equal (answer, "accept") && !g_str_equal (answer, "decline")
@@ -204,5 +204,5 @@ inf_node_answer_request (InfNode *node, guint64 id, const char *answer, GError *
       && (!inf_settings_allow (&settings, &request->client, error)
           || !inf_node_set_settings (node, &settings, error)))
     return FALSE;
-  return inf_requests_answer (node->requests, id, !g_str_equal (answer, "decline"), error);
+  return inf_approval_answer (node->requests, id, !g_str_equal (answer, "decline"), error);
 }

@@ -41,11 +41,11 @@ inf_node_finalize (GObject *object)
   inf_node_clear_connection (self);
   g_clear_pointer (&self->owner, inf_owner_free);
   g_clear_pointer (&self->absence, inf_absence_free);
-  g_clear_pointer (&self->resources, inf_resources_free);
-  g_clear_pointer (&self->requests, inf_requests_free);
+  g_clear_pointer (&self->resources, inf_usage_monitor_free);
+  g_clear_pointer (&self->requests, inf_approval_free);
   g_clear_pointer (&self->inhibitor, inf_suspend_inhibitor_free);
   inf_node_clear_files (self);
-  g_clear_pointer (&self->outcomes, inf_outcomes_free);
+  g_clear_pointer (&self->result_writer, inf_result_writer_free);
   g_clear_pointer (&self->results, inf_results_unref);
   g_clear_pointer (&self->tasks, inf_task_catalogue_free);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
@@ -90,7 +90,7 @@ inf_node_init (InfNode *self)
   inf_machine_init (&self->machine);
   inf_connection_init (&self->connection);
   inf_node_init_sharing (self);
-  self->requests = inf_requests_new (&self->settings);
+  self->requests = inf_approval_new (&self->settings);
 }
 
 static void
@@ -137,14 +137,14 @@ open_stores (InfNode *self, GError **error)
       || !(self->identity = inf_identity_load (self->state_dir, error))
       || !(self->store = inf_store_new (objects, error))
       || !(self->job_store = inf_job_store_open (jobs, error))
-      || !(self->resources = inf_resources_new (self->state_dir, error)))
+      || !(self->resources = inf_usage_monitor_new (self->state_dir, error)))
     return FALSE;
   g_signal_connect_object (self->identity, "changed", G_CALLBACK (on_identity_changed), self, 0);
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
   self->tasks = inf_task_catalogue_load (tasks);
   /* before what nobody needs is swept out of the store */
-  self->outcomes = inf_outcomes_new (self->results, self->store, self->job_store);
+  self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
   inf_node_init_files (self);
   return TRUE;
 }
@@ -207,7 +207,7 @@ open_ledger (InfNode *self, InfMembership *membership, GError **error)
   g_autofree char *name = g_strdup_printf ("ledger-%.16s.db", grid_id);
   g_autofree char *path = in_state_dir (self, name);
 
-  inf_resources_set_ledger (self->resources, NULL);
+  inf_usage_monitor_set_ledger (self->resources, NULL);
   g_clear_pointer (&self->ledger, inf_ledger_close);
   self->ledger = inf_ledger_open (path, inf_identity_get_keypair (self->identity), error);
   if (self->ledger)
@@ -223,7 +223,7 @@ inf_node_take_membership (InfNode *self, InfMembership *membership, GError **err
     return FALSE;
   g_clear_pointer (&self->membership, inf_membership_unref);
   self->membership = inf_membership_ref (membership);
-  inf_resources_set_ledger (self->resources, self->ledger);
+  inf_usage_monitor_set_ledger (self->resources, self->ledger);
   g_signal_emit (self, signals[SIGNAL_GRID_CHANGED], 0);
   return TRUE;
 }
@@ -247,7 +247,7 @@ inf_node_load_membership (InfNode *self, GError **error)
 void
 inf_node_drop_membership (InfNode *self)
 {
-  inf_resources_set_ledger (self->resources, NULL);
+  inf_usage_monitor_set_ledger (self->resources, NULL);
   g_clear_pointer (&self->membership, inf_membership_unref);
   g_clear_pointer (&self->ledger, inf_ledger_close);
   g_signal_emit (self, signals[SIGNAL_GRID_CHANGED], 0);
@@ -267,8 +267,8 @@ inf_node_open_session (InfNode *self, GError **error)
     .store = self->store,
     .ledger = self->ledger,
     .job_store = self->job_store,
-    .outcomes = self->outcomes,
-    .shelf = self->shelf,
+    .result_writer = self->result_writer,
+    .owner_files = self->owner_files,
     .traffic = self->traffic,
     .transfers = self->transfers,
     .requests = self->requests,
@@ -375,7 +375,7 @@ gboolean
 inf_node_start (InfNode *node, GError **error)
 {
   probe (node);
-  inf_resources_start (node->resources);
+  inf_usage_monitor_start (node->resources);
   inf_node_watch_absence (node);
   inf_traffic_set_limits (node->traffic, &node->settings.rules.traffic);
   inf_owner_set_rules (node->owner, &node->settings.rules);
@@ -424,7 +424,7 @@ inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer 
 {
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
 
-  inf_copies_stop_async (node->copies, on_copies_stopped, g_steal_pointer (&task));
+  inf_copy_tracker_stop_async (node->copies, on_copies_stopped, g_steal_pointer (&task));
 }
 
 gboolean
@@ -576,7 +576,7 @@ inf_node_get_results (InfNode *node)
   return node->results;
 }
 
-InfResources *
+InfUsageMonitor *
 inf_node_get_resources (InfNode *node)
 {
   return node->resources;
@@ -594,7 +594,7 @@ inf_node_emit_leases_used (InfNode *node)
   g_signal_emit (node, signals[SIGNAL_LEASES_USED], 0);
 }
 
-InfRequests *
+InfApproval *
 inf_node_get_requests (InfNode *node)
 {
   return node->requests;

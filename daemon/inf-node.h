@@ -1,14 +1,14 @@
 #pragma once
 
 #include "daemon/inf-connection.h"
-#include "daemon/inf-copies.h"
+#include "daemon/inf-copy-tracker.h"
 #include "daemon/inf-identity.h"
 #include "daemon/inf-machine.h"
 #include "daemon/inf-settings.h"
-#include "daemon/owner/inf-requests.h"
-#include "daemon/usage/inf-resources.h"
+#include "daemon/owner/inf-approval.h"
+#include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/files/inf-shared-folders.h"
-#include "discovery/files/inf-transfers.h"
+#include "discovery/files/inf-transfer-queue.h"
 #include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat.h"
 #include "grid/host/inf-lender.h"
@@ -89,12 +89,12 @@ InfResults *inf_node_get_results (InfNode *node);
 const InfTaskCatalogue *inf_node_get_tasks (InfNode *node);
 InfStore *inf_node_get_store (InfNode *node);
 InfSharedFolders *inf_node_get_folders (InfNode *node);
-InfShelf *inf_node_get_shelf (InfNode *node);
-InfTransfers *inf_node_get_transfers (InfNode *node);
-InfCopies *inf_node_get_copies (InfNode *node);
-InfResources *inf_node_get_resources (InfNode *node);
+InfOwnerFiles *inf_node_get_owner_files (InfNode *node);
+InfTransferQueue *inf_node_get_transfers (InfNode *node);
+InfCopyTracker *inf_node_get_copies (InfNode *node);
+InfUsageMonitor *inf_node_get_resources (InfNode *node);
 const InfMachine *inf_node_get_machine (InfNode *node);
-InfRequests *inf_node_get_requests (InfNode *node);
+InfApproval *inf_node_get_requests (InfNode *node);
 gboolean inf_node_answer_request (InfNode *node, guint64 id, const char *answer, GError **error);
 void inf_node_emit_leases_used (InfNode *node);
 

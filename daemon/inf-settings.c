@@ -68,7 +68,7 @@ read_boolean (GKeyFile *file, const char *group, const char *key, gboolean fallb
 static const char *const clients_texts[] = { "all", "listed", "ask" };
 
 const char *
-inf_clients_to_text (InfClients clients)
+inf_clients_to_text (InfAdmission clients)
 {
   return clients_texts[clients];
 }
@@ -79,12 +79,12 @@ inf_clients_to_text (InfClients clients)
  * @ret_clients: (out): left alone when @text is none of these
  */
 gboolean
-inf_clients_from_text (const char *text, InfClients *ret_clients)
+inf_clients_from_text (const char *text, InfAdmission *ret_clients)
 {
   for (guint i = 0; i < G_N_ELEMENTS (clients_texts); i++)
     if (g_str_equal (text, clients_texts[i]))
       {
-        *ret_clients = (InfClients)i;
+        *ret_clients = (InfAdmission)i;
         return TRUE;
       }
   return FALSE;

@@ -14,19 +14,19 @@ G_BEGIN_DECLS
 #define INF_SETTINGS_MAX_ADDRESS_BYTES 64
 
 /**
- * InfClients:
- * @INF_CLIENTS_ALL: every member
- * @INF_CLIENTS_LISTED: those that the owner listed
- * @INF_CLIENTS_ASK: the owner is asked about all but the listed
+ * InfAdmission:
+ * @INF_ADMIT_ALL: every member
+ * @INF_ADMIT_LISTED: those that the owner listed
+ * @INF_ADMIT_ASK: the owner is asked about all but the listed
  *
  * Whose jobs the owner takes.
  */
 typedef enum
 {
-  INF_CLIENTS_ALL,
-  INF_CLIENTS_LISTED,
-  INF_CLIENTS_ASK,
-} InfClients;
+  INF_ADMIT_ALL,
+  INF_ADMIT_LISTED,
+  INF_ADMIT_ASK,
+} InfAdmission;
 
 /**
  * InfSettings:
@@ -72,7 +72,7 @@ typedef struct
   InfOwnerRules rules;
   gboolean pause_stops;
   gboolean snooze_stops;
-  InfClients clients;
+  InfAdmission clients;
   InfPeerId allowed[INF_SETTINGS_MAX_ALLOWED];
   guint n_allowed;
   char web_address[INF_SETTINGS_MAX_ADDRESS_BYTES];
@@ -87,8 +87,8 @@ gboolean inf_settings_load (InfSettings *settings, const char *state_dir, GError
 gboolean inf_settings_check (const InfSettings *settings, GError **error);
 gboolean inf_settings_allows (const InfSettings *settings, const InfPeerId *client);
 gboolean inf_settings_allow (InfSettings *settings, const InfPeerId *client, GError **error);
-const char *inf_clients_to_text (InfClients clients);
-gboolean inf_clients_from_text (const char *text, InfClients *ret_clients);
+const char *inf_clients_to_text (InfAdmission clients);
+gboolean inf_clients_from_text (const char *text, InfAdmission *ret_clients);
 const char *inf_supernode_wish_to_text (InfSupernodeWish wish);
 gboolean inf_supernode_wish_from_text (const char *text, InfSupernodeWish *ret_wish);
 gboolean inf_settings_save (const InfSettings *settings, const char *state_dir, GError **error);

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "discovery/link/inf-link-message.h"
+#include "discovery/link/mux/inf-link-message.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

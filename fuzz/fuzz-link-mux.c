@@ -1,4 +1,4 @@
-#include "discovery/link/inf-link-mux.h"
+#include "discovery/link/mux/inf-link-mux.h"
 
 /* Everything that a peer may send once a link is up. The first byte says which side dialled and in
  * what portions the rest arrives. The driver takes and answers whatever comes, as the real one

@@ -1,4 +1,4 @@
-#include "discovery/link/inf-link-message.h"
+#include "discovery/link/mux/inf-link-message.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 #include "discovery/gossip/message/inf-accusation.h"
-#include "discovery/gossip/message/inf-pulse.h"
+#include "discovery/gossip/message/inf-heartbeat.h"
 #include "fuzz-grid.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
@@ -18,18 +18,18 @@ try_accusation (GBytes *bytes, const InfGrid *grid, const InfPublicKey *key)
 }
 
 static void
-try_pulse (GBytes *bytes, const InfGrid *grid, const InfPublicKey *key)
+try_heartbeat (GBytes *bytes, const InfGrid *grid, const InfPublicKey *key)
 {
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
 
-  if (!inf_pulse_decode (bytes, &pulse))
+  if (!inf_heartbeat_decode (bytes, &heartbeat))
     return;
-  g_autoptr (GBytes) again = inf_pulse_encode (&pulse);
+  g_autoptr (GBytes) again = inf_heartbeat_encode (&heartbeat);
   g_assert (g_bytes_equal (bytes, again));
-  inf_pulse_verify (&pulse, grid, key);
+  inf_heartbeat_verify (&heartbeat, grid, key);
 }
 
-/* What is taken for an accusation or a pulse is written the same again. */
+/* What is taken for an accusation or a heartbeat is written the same again. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -39,6 +39,6 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   if (!grid)
     grid = fuzz_grid ();
   try_accusation (bytes, grid, inf_grid_get_founder (grid));
-  try_pulse (bytes, grid, inf_grid_get_founder (grid));
+  try_heartbeat (bytes, grid, inf_grid_get_founder (grid));
   return 0;
 }

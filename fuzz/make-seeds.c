@@ -6,9 +6,9 @@
 #include "discovery/gossip/message/inf-datagram-seal.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
-#include "discovery/gossip/message/inf-pulse.h"
+#include "discovery/gossip/message/inf-heartbeat.h"
 #include "discovery/gossip/message/inf-record.h"
-#include "discovery/gossip/swim/inf-rumours.h"
+#include "discovery/gossip/swim/inf-rumour-queue.h"
 #include "discovery/identity/inf-enrolment.h"
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/table/inf-dht-codec.h"
@@ -100,7 +100,7 @@ write_probe (guint8 type)
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   InfAccusation accusation;
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
   g_auto (InfProbe) probe = {
     .type = type,
     .sequence = 7,
@@ -112,9 +112,9 @@ write_probe (guint8 type)
   g_autofree char *name = g_strdup_printf ("probe-%u", type);
 
   inf_accusation_make (keypair, grid, hint_of (1), 1, &accusation);
-  inf_pulse_make (keypair, grid, 4, &pulse);
+  inf_heartbeat_make (keypair, grid, 4, &heartbeat);
   g_ptr_array_add (probe.liveness, inf_accusation_encode (&accusation, 1000));
-  g_ptr_array_add (probe.liveness, inf_pulse_encode (&pulse));
+  g_ptr_array_add (probe.liveness, inf_heartbeat_encode (&heartbeat));
   g_ptr_array_add (probe.records, g_bytes_ref (record));
   g_autoptr (GBytes) bytes = inf_probe_encode (&probe);
   write_seed ("gossip", name, bytes);
@@ -261,14 +261,14 @@ write_liveness (void)
   g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   InfAccusation accusation;
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
 
   inf_accusation_make (keypair, grid, hint_of (2), 3, &accusation);
-  inf_pulse_make (keypair, grid, 4, &pulse);
+  inf_heartbeat_make (keypair, grid, 4, &heartbeat);
   g_autoptr (GBytes) accusation_bytes = inf_accusation_encode (&accusation, G_USEC_PER_SEC);
-  g_autoptr (GBytes) pulse_bytes = inf_pulse_encode (&pulse);
+  g_autoptr (GBytes) heartbeat_bytes = inf_heartbeat_encode (&heartbeat);
   write_seed ("liveness", "accusation", accusation_bytes);
-  write_seed ("liveness", "pulse", pulse_bytes);
+  write_seed ("liveness", "heartbeat", heartbeat_bytes);
 }
 
 static void

@@ -19,7 +19,7 @@ subdir('submit')
 subdir('chat')
 
 # What a node starts for a job lies in one folder here, as it does when installed.
-infinity_sandbox = executable('infinity-sandbox', 'sandbox/infinity-sandbox.c',
+infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandbox.c',
   dependencies: grid_sandbox_helper_dep,
   install: true, install_dir: libexec_dir)
 

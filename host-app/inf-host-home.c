@@ -1,6 +1,6 @@
 #include "host-app/inf-host-home.h"
 
-#include "host-app/inf-lease-row.h"
+#include "host-app/jobs/inf-lease-row.h"
 #include "host-app/inf-request-item.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-label.h"

@@ -1,6 +1,6 @@
 #include "host-app/inf-host-model-private.h"
 
-#include "host-app/inf-host-leases.h"
+#include "host-app/jobs/inf-lease-list.h"
 #include "host-app/inf-request-item.h"
 
 #include <glib/gi18n.h>
@@ -21,7 +21,7 @@ struct _InfHostModel
 
   InfService *service;
   GCancellable *cancellable; /* of all calls to this infinityd */
-  InfHostLeases *leases;
+  InfLeaseList *leases;
   InfConversationList *rooms;
   GListStore *requests;
   guint64 earned_today;
@@ -143,7 +143,7 @@ on_sample (InfDBusResources1 *resources, GVariant *sample, gpointer user_data)
 }
 
 static void
-on_leases_loaded (InfHostLeases *leases, const char *problem, gpointer user_data)
+on_leases_loaded (InfLeaseList *leases, const char *problem, gpointer user_data)
 {
   if (problem)
     g_signal_emit (user_data, signals[FAILED], 0, problem);
@@ -152,7 +152,7 @@ on_leases_loaded (InfHostLeases *leases, const char *problem, gpointer user_data
 }
 
 static void
-on_lease_ended (InfHostLeases *leases, InfLeaseItem *item, gpointer user_data)
+on_lease_ended (InfLeaseList *leases, InfLeaseItem *item, gpointer user_data)
 {
   g_signal_emit (user_data, signals[LEASE_ENDED], 0, item);
 }
@@ -200,7 +200,7 @@ on_lease_changed (InfDBusHost1 *host, GVariant *lease, gpointer user_data)
 {
   InfHostModel *self = user_data;
 
-  inf_host_leases_take (self->leases, lease);
+  inf_lease_list_take (self->leases, lease);
   /* samples tell it anyhow */
   if (!self->holds_samples)
     ask_for_earnings (self);
@@ -230,7 +230,7 @@ go_up (InfHostModel *self)
   g_signal_connect_object (host, "request-added", G_CALLBACK (on_request_added), self, 0);
   g_signal_connect_object (host, "request-removed", G_CALLBACK (on_request_removed), self, 0);
   g_signal_connect_object (resources, "sample", G_CALLBACK (on_sample), self, 0);
-  inf_host_leases_load (self->leases, host, self->cancellable);
+  inf_lease_list_load (self->leases, host, self->cancellable);
   inf_dbus_host1_call_list_requests (host, self->cancellable, on_requests, g_object_ref (self));
   ask_for_earnings (self);
 }
@@ -247,7 +247,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
     {
       g_cancellable_cancel (self->cancellable);
       g_clear_object (&self->cancellable);
-      inf_host_leases_forget_running (self->leases);
+      inf_lease_list_forget_running (self->leases);
       while (g_list_model_get_n_items (G_LIST_MODEL (self->requests)))
         remove_request (self, 0);
     }
@@ -277,7 +277,7 @@ inf_host_model_dispose (GObject *object)
   self->n_watchers = 0;
   if (self->leases)
     {
-      g_signal_handlers_disconnect_by_data (inf_host_leases_get_running (self->leases), self);
+      g_signal_handlers_disconnect_by_data (inf_lease_list_get_running (self->leases), self);
       g_signal_handlers_disconnect_by_data (self->leases, self);
       update_hold (self);
     }
@@ -314,7 +314,7 @@ inf_host_model_class_init (InfHostModelClass *klass)
 static void
 inf_host_model_init (InfHostModel *self)
 {
-  self->leases = inf_host_leases_new ();
+  self->leases = inf_lease_list_new ();
   self->requests = g_list_store_new (INF_TYPE_REQUEST_ITEM);
 }
 
@@ -331,7 +331,7 @@ inf_host_model_new (InfService *service)
 
   self->service = g_object_ref (service);
   self->rooms = inf_conversation_list_new (service);
-  g_signal_connect_swapped (inf_host_leases_get_running (self->leases), "items-changed",
+  g_signal_connect_swapped (inf_lease_list_get_running (self->leases), "items-changed",
                             G_CALLBACK (update_hold), self);
   g_signal_connect (self->leases, "ended", G_CALLBACK (on_lease_ended), self);
   g_signal_connect (self->leases, "loaded", G_CALLBACK (on_leases_loaded), self);
@@ -363,14 +363,14 @@ inf_host_model_is_up (InfHostModel *self)
 GListModel *
 inf_host_model_get_leases (InfHostModel *self)
 {
-  return inf_host_leases_get_running (self->leases);
+  return inf_lease_list_get_running (self->leases);
 }
 
 /* Returns: (transfer none): #InfLeaseItem, what has ended, newest first */
 GListModel *
 inf_host_model_get_past_leases (InfHostModel *self)
 {
-  return inf_host_leases_get_past (self->leases);
+  return inf_lease_list_get_past (self->leases);
 }
 
 /* Returns: (transfer none): #InfRequestItem, who asks and waits for an answer */
@@ -390,7 +390,7 @@ inf_host_model_get_earned_today (InfHostModel *self)
 guint64
 inf_host_model_get_earning_rate (InfHostModel *self)
 {
-  return inf_host_leases_get_rate (self->leases);
+  return inf_lease_list_get_rate (self->leases);
 }
 
 /* Returns: (transfer none) (nullable): the owner's rules, `a{sv}` */
@@ -476,7 +476,7 @@ inf_host_model_is_snoozed (InfHostModel *self)
 guint
 inf_host_model_get_n_running (InfHostModel *self)
 {
-  return g_list_model_get_n_items (inf_host_leases_get_running (self->leases));
+  return g_list_model_get_n_items (inf_lease_list_get_running (self->leases));
 }
 
 /**

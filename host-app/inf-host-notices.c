@@ -1,6 +1,6 @@
 #include "host-app/inf-host-notices.h"
 
-#include "host-app/inf-lease-item.h"
+#include "host-app/jobs/inf-lease-item.h"
 #include "host-app/inf-request-item.h"
 #include "widgets/inf-phrases.h"
 

@@ -1,10 +1,10 @@
 #include "host-app/inf-host-window-private.h"
 
 #include "common/inf-paths.h"
-#include "host-app/inf-host-earnings.h"
+#include "host-app/earnings/inf-host-earnings.h"
 #include "host-app/inf-host-home.h"
-#include "host-app/inf-host-jobs.h"
-#include "host-app/inf-host-sharing.h"
+#include "host-app/jobs/inf-host-jobs.h"
+#include "host-app/sharing/inf-host-sharing.h"
 #include "widgets/app/inf-gate.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/chat/inf-chat-page.h"

@@ -1,7 +1,7 @@
 #include "lab/inf-lab-process-private.h"
 
 #include "common/inf-error.h"
-#include "lab/inf-lab-init.h"
+#include "lab/host/inf-lab-init.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-text-fd.h"
 

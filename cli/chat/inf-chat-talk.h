@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cli/inf-client.h"
+#include "client/inf-client.h"
 
 G_BEGIN_DECLS
 

@@ -1,4 +1,4 @@
-#include "cli/inf-client.h"
+#include "client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"

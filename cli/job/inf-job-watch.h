@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cli/inf-client.h"
+#include "client/inf-client.h"
 #include "cli/job/inf-run-input.h"
 
 #include <glib.h>

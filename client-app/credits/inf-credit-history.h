@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/credits/inf-entry-item.h"
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
 G_BEGIN_DECLS

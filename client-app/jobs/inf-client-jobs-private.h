@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/jobs/inf-client-job.h"
+#include "client-app/jobs/inf-job-page.h"
 #include "client-app/jobs/inf-client-jobs.h"
 #include "client-app/jobs/inf-job-columns.h"
 #include "client-app/jobs/inf-job-list.h"
@@ -35,7 +35,7 @@ struct _InfClientJobs
   AdwStatusPage *problem;
   GtkLabel *summary;
   GtkRevealer *offline;
-  InfClientJob *job;
+  InfJobPage *job;
   GtkWidget *menu;
 };
 

@@ -270,7 +270,7 @@ inf_client_jobs_class_init (InfClientJobsClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_client_jobs_dispose;
   widget_class->map = inf_client_jobs_map;
   widget_class->unmap = inf_client_jobs_unmap;
-  g_type_ensure (INF_TYPE_CLIENT_JOB);
+  g_type_ensure (INF_TYPE_JOB_PAGE);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-jobs.ui");
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, pages);
@@ -352,7 +352,7 @@ inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model, GSettings
   restore_settings (self);
   make_selection (self);
   self->model = g_object_ref (model);
-  inf_client_job_set_model (self->job, model);
+  inf_job_page_set_model (self->job, model);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (on_model_changed), self);
   g_signal_connect_swapped (self->list, "job-changed", G_CALLBACK (on_job_changed), self);
   g_signal_connect_swapped (self->list, "loaded", G_CALLBACK (update), self);
@@ -382,7 +382,7 @@ inf_client_jobs_get_selected (InfClientJobs *self)
 void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
-  inf_client_job_set_id (self->job, id);
+  inf_job_page_set_id (self->job, id);
   gtk_stack_set_visible_child_name (self->pages, "job");
 }
 
@@ -391,7 +391,7 @@ void
 inf_client_jobs_show_list (InfClientJobs *self)
 {
   gtk_stack_set_visible_child_name (self->pages, "jobs");
-  inf_client_job_set_id (self->job, NULL);
+  inf_job_page_set_id (self->job, NULL);
   gtk_widget_grab_focus (GTK_WIDGET (self->view));
 }
 
@@ -400,7 +400,7 @@ void
 inf_client_jobs_search (InfClientJobs *self)
 {
   if (g_str_equal (gtk_stack_get_visible_child_name (self->pages), "job"))
-    inf_client_job_search (self->job);
+    inf_job_page_search (self->job);
   else
     gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }
@@ -410,5 +410,5 @@ void
 inf_client_jobs_set_narrow (InfClientJobs *self, gboolean is_narrow)
 {
   inf_job_columns_set_narrow (self->columns, is_narrow);
-  inf_client_job_set_narrow (self->job, is_narrow);
+  inf_job_page_set_narrow (self->job, is_narrow);
 }

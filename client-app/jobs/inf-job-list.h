@@ -1,8 +1,8 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-item.h"
-#include "widgets/app/inf-service.h"
-#include "widgets/inf-keyed-list.h"
+#include "client/inf-service.h"
+#include "client/inf-keyed-list.h"
 
 #include <gio/gio.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-facts.h"
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 
 #include <gtk/gtk.h>
 

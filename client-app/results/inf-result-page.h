@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/results/inf-result-item.h"
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 
 #include <adwaita.h>
 

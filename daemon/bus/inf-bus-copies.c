@@ -10,7 +10,7 @@ InfCopy *
 inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id)
 {
   GError *error = NULL;
-  InfCopy *copy = inf_copies_begin (
+  InfCopy *copy = inf_copy_tracker_begin (
       inf_node_get_copies (node), g_dbus_method_invocation_get_connection (invocation), id, &error);
 
   if (!copy)
@@ -24,8 +24,8 @@ handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, cons
 {
   GError *error = NULL;
 
-  if (inf_copies_cancel (inf_node_get_copies (node),
-                         g_dbus_method_invocation_get_connection (invocation), id, &error))
+  if (inf_copy_tracker_cancel (inf_node_get_copies (node),
+                               g_dbus_method_invocation_get_connection (invocation), id, &error))
     inf_dbus_copies1_complete_cancel (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -34,7 +34,7 @@ handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, cons
 
 /* Only to whoever wanted it: others may call theirs the same. */
 static void
-on_progress (InfCopies *copies, gpointer client, const char *id, guint64 done_bytes,
+on_progress (InfCopyTracker *copies, gpointer client, const char *id, guint64 done_bytes,
              guint64 total_bytes, GDBusInterfaceSkeleton *skeleton)
 {
   if (g_dbus_interface_skeleton_has_connection (skeleton, client))

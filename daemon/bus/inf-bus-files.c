@@ -79,7 +79,7 @@ copying_new (InfDBusFiles1 *skeleton, InfNode *node, GDBusMethodInvocation *invo
 static void
 copying_free (Copying *copying)
 {
-  inf_copies_end (inf_node_get_copies (copying->node), copying->copy);
+  inf_copy_tracker_end (inf_node_get_copies (copying->node), copying->copy);
   g_object_unref (copying->skeleton);
   g_object_unref (copying->node);
   inf_store_unref (copying->store);
@@ -136,8 +136,8 @@ on_added (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   gboolean is_stored = g_task_propagate_boolean (G_TASK (result), &error);
   gboolean is_added = is_stored
-                      && inf_shelf_put (inf_node_get_shelf (copying->node), &copying->id, name,
-                                        g_get_real_time (), &error);
+                      && inf_owner_files_put (inf_node_get_owner_files (copying->node),
+                                              &copying->id, name, g_get_real_time (), &error);
 
   if (is_stored)
     inf_store_unpin (copying->store, &copying->id);
@@ -166,7 +166,7 @@ handle_add (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const ch
 static gboolean
 handle_list_transfers (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
 {
-  g_autoptr (GPtrArray) transfers = inf_transfers_list (inf_node_get_transfers (node));
+  g_autoptr (GPtrArray) transfers = inf_transfer_queue_list (inf_node_get_transfers (node));
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
@@ -186,7 +186,7 @@ handle_cancel_transfer (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocati
   /* what is no number is no transfer */
   if (!g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL))
     id = 0;
-  if (inf_transfers_cancel (inf_node_get_transfers (node), (guint)id, &error))
+  if (inf_transfer_queue_cancel (inf_node_get_transfers (node), (guint)id, &error))
     inf_dbus_files1_complete_cancel_transfer (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -199,7 +199,7 @@ find_file (InfNode *node, GDBusMethodInvocation *invocation, const char *text, I
 {
   GError *error = NULL;
 
-  if (inf_shelf_find (inf_node_get_shelf (node), text, ret_id, &error))
+  if (inf_owner_files_find (inf_node_get_owner_files (node), text, ret_id, &error))
     return TRUE;
   g_dbus_method_invocation_take_error (invocation, error);
   return FALSE;
@@ -250,15 +250,15 @@ static gboolean
 handle_remove (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *file,
                InfNode *node)
 {
-  InfShelf *shelf = inf_node_get_shelf (node);
+  InfOwnerFiles *owner_files = inf_node_get_owner_files (node);
   GError *error = NULL;
   InfObjectId id;
 
   if (!find_file (node, invocation, file, &id))
     return TRUE;
   inf_shared_folders_rescan (inf_node_get_folders (node));
-  if (inf_shelf_look (shelf, &id)
-          ? inf_shelf_take (shelf, &id, &error)
+  if (inf_owner_files_look (owner_files, &id)
+          ? inf_owner_files_take (owner_files, &id, &error)
           : inf_store_remove_unneeded (inf_node_get_store (node), &id, &error))
     inf_dbus_files1_complete_remove (skeleton, invocation);
   else
@@ -339,7 +339,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Copying) copying = checking->copying;
   g_autoptr (GArray) damaged = checking->suspects;
   g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  InfShelf *shelf = inf_node_get_shelf (copying->node);
+  InfOwnerFiles *owner_files = inf_node_get_owner_files (copying->node);
   GError *error = NULL;
 
   if (!g_task_propagate_boolean (G_TASK (result), &error))
@@ -350,14 +350,14 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; i < damaged->len; i++)
     {
       const InfObjectId *id = &g_array_index (damaged, InfObjectId, i);
-      const InfShelfFile *file = inf_shelf_look (shelf, id);
+      const InfKeptFile *file = inf_owner_files_look (owner_files, id);
       if (!file || inf_store_has (copying->store, id))
         continue;
       g_ptr_array_add (names, *file->name ? g_strdup (file->name) : inf_sha256_to_hex (id->bytes));
       if (file->is_in_folder)
-        inf_shelf_hide (shelf, id);
+        inf_owner_files_hide (owner_files, id);
       else
-        inf_shelf_take (shelf, id, NULL);
+        inf_owner_files_take (owner_files, id, NULL);
     }
   inf_dbus_files1_complete_check (copying->skeleton, copying->invocation, checking->n_files,
                                   (const char *const *)names->pdata);
@@ -367,7 +367,7 @@ static gboolean
 handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *copy_id,
               InfNode *node)
 {
-  g_autoptr (GPtrArray) files = inf_shelf_list (inf_node_get_shelf (node));
+  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_owner_files (node));
   InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
 
   if (!copy)
@@ -379,7 +379,7 @@ handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const 
   checking->suspects = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   for (guint i = 0; i < files->len; i++)
     {
-      const InfShelfFile *file = files->pdata[i];
+      const InfKeptFile *file = files->pdata[i];
       g_array_append_val (checking->suspects, file->id);
       inf_copy_expect (copy, file->size_bytes);
     }
@@ -514,7 +514,7 @@ handle_accept (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
   guint64 id = 0;
 
   g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL);
-  if (inf_transfers_accept (inf_node_get_transfers (node), (guint)id, to, &error))
+  if (inf_transfer_queue_accept (inf_node_get_transfers (node), (guint)id, to, &error))
     inf_dbus_files1_complete_accept (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -534,13 +534,13 @@ on_store_changed (const InfObjectId *id, gboolean is_here, gpointer user_data)
 }
 
 static void
-on_arrived (InfTransfers *transfers, const InfObjectId *id, gpointer user_data)
+on_arrived (InfTransferQueue *transfers, const InfObjectId *id, gpointer user_data)
 {
   tell_added (user_data, g_object_get_data (user_data, "node"), id);
 }
 
 static void
-on_transfer_changed (InfTransfers *transfers, const InfTransfer *transfer, gpointer user_data)
+on_transfer_changed (InfTransferQueue *transfers, const InfTransfer *transfer, gpointer user_data)
 {
   inf_dbus_files1_emit_transfer_changed (user_data, describe_transfer (transfer));
 }
@@ -562,7 +562,7 @@ GDBusInterfaceSkeleton *
 inf_bus_files_new (InfNode *node)
 {
   InfDBusFiles1 *skeleton = inf_dbus_files1_skeleton_new ();
-  InfTransfers *transfers = inf_node_get_transfers (node);
+  InfTransferQueue *transfers = inf_node_get_transfers (node);
   InfStore *store = inf_node_get_store (node);
 
   g_object_set_data (G_OBJECT (skeleton), "node", node);

@@ -170,7 +170,7 @@ handle_list_past_leases (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocati
 {
   GError *error = NULL;
   g_autoptr (GPtrArray) leases = inf_history_list_leases (
-      inf_resources_get_history (inf_node_get_resources (node)), offset, limit, &error);
+      inf_usage_monitor_get_history (inf_node_get_resources (node)), offset, limit, &error);
   GVariantBuilder builder;
 
   if (!leases)
@@ -210,7 +210,7 @@ describe_request (const InfRequest *request)
 static gboolean
 handle_list_requests (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
 {
-  GPtrArray *requests = inf_requests_list (inf_node_get_requests (node));
+  GPtrArray *requests = inf_approval_list (inf_node_get_requests (node));
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
@@ -330,9 +330,9 @@ GDBusInterfaceSkeleton *
 inf_bus_host_new (InfNode *node)
 {
   InfDBusHost1 *skeleton = inf_dbus_host1_skeleton_new ();
-  const InfRequestsFuncs funcs = { .added = on_request_added, .removed = on_request_removed };
+  const InfApprovalFuncs funcs = { .added = on_request_added, .removed = on_request_removed };
 
-  inf_requests_set_funcs (inf_node_get_requests (node), &funcs, skeleton);
+  inf_approval_set_funcs (inf_node_get_requests (node), &funcs, skeleton);
   g_signal_connect (skeleton, "handle-set-policy", G_CALLBACK (handle_set_policy), node);
   g_signal_connect (skeleton, "handle-list-leases", G_CALLBACK (handle_list_leases), node);
   g_signal_connect (skeleton, "handle-stop-lease", G_CALLBACK (handle_stop_lease), node);

@@ -3,7 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "inf-dbus.h"
 #include "grid/submit/inf-job-log.h"
 

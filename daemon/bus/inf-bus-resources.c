@@ -23,7 +23,7 @@ describe_sample (View *view, const InfSample *sample)
   for (guint i = 0; i < INF_N_SAMPLE_KINDS; i++)
     g_variant_dict_insert (&dict, inf_sample_kind_to_text (i), "d", sample->values[i]);
   g_variant_dict_insert (&dict, "earned-today", "t",
-                         inf_resources_get_earned_today (inf_node_get_resources (view->node)));
+                         inf_usage_monitor_get_earned_today (inf_node_get_resources (view->node)));
   return g_variant_dict_end (&dict);
 }
 
@@ -44,7 +44,8 @@ update_live (gpointer subscribers, gpointer user_data)
   View *view = user_data;
   gboolean is_live = inf_bus_subscribers_get_length (subscribers) > 0;
 
-  inf_resources_set_live (inf_node_get_resources (view->node), is_live ? on_sample : NULL, view);
+  inf_usage_monitor_set_live (inf_node_get_resources (view->node), is_live ? on_sample : NULL,
+                              view);
 }
 
 static gboolean
@@ -69,8 +70,8 @@ list_samples (View *view, const char *kind, gint64 since_unix_us, guint step_s,
               InfSampleKind *ret_kind, GError **error)
 {
   if (inf_sample_kind_from_text (kind, ret_kind))
-    return inf_resources_list_samples (inf_node_get_resources (view->node), since_unix_us, step_s,
-                                       error);
+    return inf_usage_monitor_list_samples (inf_node_get_resources (view->node), since_unix_us,
+                                           step_s, error);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "there is no history of “%s”", kind);
   return NULL;
 }
@@ -103,7 +104,7 @@ static GArray *
 list_earnings (View *view, guint n_days, GError **error)
 {
   if (n_days >= 1 && n_days <= MAX_DAYS)
-    return inf_resources_list_earnings (inf_node_get_resources (view->node), n_days, error);
+    return inf_usage_monitor_list_earnings (inf_node_get_resources (view->node), n_days, error);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "earnings are of 1 to %u days, not %u",
                MAX_DAYS, n_days);
   return NULL;

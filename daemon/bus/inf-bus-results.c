@@ -34,8 +34,8 @@ handle_get (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const 
 typedef struct
 {
   InfResults *results;
-  InfCopies *copies; /* of the node, which waits for the copy */
-  InfCopy *copy;     /* NULL when it is to be verified */
+  InfCopyTracker *copies; /* of the node, which waits for the copy */
+  InfCopy *copy;          /* NULL when it is to be verified */
   char *name;
   char **outputs; /* NULL for all */
   char *to;       /* a directory, or an archive; NULL likewise */
@@ -135,7 +135,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
   Request *request = g_task_get_task_data (G_TASK (result));
   GError *error = NULL;
 
-  inf_copies_end (request->copies, g_steal_pointer (&request->copy));
+  inf_copy_tracker_end (request->copies, g_steal_pointer (&request->copy));
   if (g_task_propagate_boolean (G_TASK (result), &error))
     g_dbus_method_invocation_return_value (invocation, NULL);
   else

@@ -138,7 +138,7 @@ static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Wanted) wanted = user_data;
-  InfTransfers *transfers = inf_node_get_transfers (wanted->node);
+  InfTransferQueue *transfers = inf_node_get_transfers (wanted->node);
   const InfTransfer *transfer = NULL;
   GError *error = NULL;
   gboolean has_more;
@@ -150,7 +150,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       && has_member (findings, &id, &error))
     {
       g_autofree char *to = choose_path (wanted, findings, &id);
-      transfer = inf_transfers_begin (transfers, &id, wanted->name, to, &error);
+      transfer = inf_transfer_queue_begin (transfers, &id, wanted->name, to, &error);
     }
   if (!transfer)
     {
@@ -166,7 +166,8 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
         continue;
       g_autoptr (InfEndpoint) endpoint
           = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
-      inf_transfers_suggest (transfers, transfer->id, inf_transfer_peer_new (endpoint, peer->name));
+      inf_transfer_queue_suggest (transfers, transfer->id,
+                                  inf_transfer_peer_new (endpoint, peer->name));
     }
   g_autofree char *text = g_strdup_printf ("%u", transfer->id);
   g_dbus_method_invocation_return_value (wanted->invocation, g_variant_new ("(s)", text));

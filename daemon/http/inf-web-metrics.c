@@ -113,11 +113,11 @@ add_credits (GString *out, InfNode *node)
 static void
 add_files (GString *out, InfNode *node)
 {
-  g_autoptr (GPtrArray) files = inf_shelf_list (inf_node_get_shelf (node));
+  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_owner_files (node));
   double size_bytes = 0;
 
   for (guint i = 0; i < files->len; i++)
-    size_bytes += (double)((InfShelfFile *)files->pdata[i])->size_bytes;
+    size_bytes += (double)((InfKeptFile *)files->pdata[i])->size_bytes;
   add (out, "infinity_files", "gauge", "Files that this node shares.", files->len);
   add (out, "infinity_files_bytes", "gauge", "Their length altogether.", size_bytes);
 }

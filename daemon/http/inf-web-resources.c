@@ -9,7 +9,7 @@
 #define MAX_IDS 1000
 
 static GVariant *
-describe (const InfShelfFile *file)
+describe (const InfKeptFile *file)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *hex = inf_sha256_to_hex (file->id.bytes);
@@ -24,8 +24,8 @@ describe (const InfShelfFile *file)
 static int
 compare_newest_first (gconstpointer a, gconstpointer b)
 {
-  gint64 one = (*(InfShelfFile *const *)a)->added_unix_us;
-  gint64 other = (*(InfShelfFile *const *)b)->added_unix_us;
+  gint64 one = (*(InfKeptFile *const *)a)->added_unix_us;
+  gint64 other = (*(InfKeptFile *const *)b)->added_unix_us;
 
   return (one < other) - (one > other);
 }
@@ -34,7 +34,8 @@ compare_newest_first (gconstpointer a, gconstpointer b)
 void
 inf_web_answer_resources (InfHttpCall *call, gpointer web)
 {
-  g_autoptr (GPtrArray) files = inf_shelf_list (inf_node_get_shelf (((InfWeb *)web)->node));
+  g_autoptr (GPtrArray) files
+      = inf_owner_files_list (inf_node_get_owner_files (((InfWeb *)web)->node));
   g_auto (GVariantBuilder) listed = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   guint offset = 0, limit = MAX_LISTED;
   GError *error = NULL;
@@ -67,7 +68,7 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
 void
 inf_web_answer_finding (InfHttpCall *call, gpointer web)
 {
-  InfShelf *shelf = inf_node_get_shelf (((InfWeb *)web)->node);
+  InfOwnerFiles *owner_files = inf_node_get_owner_files (((InfWeb *)web)->node);
   const char *text = inf_http_call_get_query (call, "hash_ids");
   g_auto (GStrv) hashes = g_strsplit (text ? text : "", ",", MAX_IDS);
   g_auto (GVariantBuilder) found = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
@@ -81,21 +82,21 @@ inf_web_answer_finding (InfHttpCall *call, gpointer web)
     }
   for (char **hash = hashes; *hash; hash++)
     {
-      const InfShelfFile *file;
+      const InfKeptFile *file;
       InfObjectId id;
       if (!read_hash (*hash, &id, &error))
         {
           inf_http_call_answer_error (call, error);
           return;
         }
-      if ((file = inf_shelf_look (shelf, &id)))
+      if ((file = inf_owner_files_look (owner_files, &id)))
         g_variant_builder_add_value (&found, describe (file));
     }
   inf_http_call_answer (call, 200, g_variant_builder_end (&found));
 }
 
 static void
-answer_bytes (InfHttpCall *call, InfNode *node, const InfShelfFile *file)
+answer_bytes (InfHttpCall *call, InfNode *node, const InfKeptFile *file)
 {
   GError *error = NULL;
   guint64 size_bytes;
@@ -150,7 +151,7 @@ inf_web_answer_resource (InfHttpCall *call, gpointer web)
       inf_http_call_answer_error (call, error);
       return;
     }
-  const InfShelfFile *file = inf_shelf_look (inf_node_get_shelf (node), &id);
+  const InfKeptFile *file = inf_owner_files_look (inf_node_get_owner_files (node), &id);
   if (file && wants_bytes)
     answer_bytes (call, node, file);
   else if (file)

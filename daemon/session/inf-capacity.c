@@ -174,7 +174,7 @@ apply_policy (InfCapacity *self)
     .max_duration_us = (gint64)self->settings.max_lease_s * G_USEC_PER_SEC,
     .notice_s = self->settings.grace_s,
     .grace_us = (gint64)self->settings.patience_s * G_USEC_PER_SEC,
-    .allowed_clients = self->settings.clients == INF_CLIENTS_LISTED ? self->allowed : NULL,
+    .allowed_clients = self->settings.clients == INF_ADMIT_LISTED ? self->allowed : NULL,
     .internet = &self->settings.internet,
   };
 

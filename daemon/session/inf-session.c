@@ -293,9 +293,9 @@ locate_member (const InfPeerId *peer_id, gpointer gossip)
 }
 
 static gboolean
-is_on_shelf (const InfObjectId *id, gpointer shelf)
+is_kept (const InfObjectId *id, gpointer owner_files)
 {
-  return inf_shelf_look (shelf, id) != NULL;
+  return inf_owner_files_look (owner_files, id) != NULL;
 }
 
 static gpointer
@@ -305,8 +305,8 @@ start_context (gpointer owner, GError **error)
   InfLinks *links = get_links (self);
   const InfFilesOwner files_owner = {
     .traffic = self->parts.traffic,
-    .is_shared = is_on_shelf,
-    .is_shared_data = self->parts.shelf,
+    .is_shared = is_kept,
+    .is_shared_data = self->parts.owner_files,
     .locate = locate_member,
     .is_early = sends_files_singly,
     .locate_data = g_object_ref (inf_session_get_gossip (self)),
@@ -412,14 +412,14 @@ start_requests (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  inf_requests_set_host (self->parts.requests, inf_session_get_lender (self));
+  inf_approval_set_host (self->parts.requests, inf_session_get_lender (self));
   return self->parts.requests;
 }
 
 static void
 drop_requests (gpointer requests)
 {
-  inf_requests_set_host (requests, NULL);
+  inf_approval_set_host (requests, NULL);
 }
 
 static gpointer
@@ -427,38 +427,38 @@ start_resources (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  inf_resources_set_host (self->parts.resources, inf_session_get_lender (self));
+  inf_usage_monitor_set_host (self->parts.resources, inf_session_get_lender (self));
   return self->parts.resources;
 }
 
 static void
 drop_resources (gpointer resources)
 {
-  inf_resources_set_host (resources, NULL);
+  inf_usage_monitor_set_host (resources, NULL);
 }
 
 /* jobs: the owner's own */
 
 static gpointer
-start_outcomes (gpointer owner, GError **error)
+start_result_writer (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  inf_outcomes_set_table (self->parts.outcomes, inf_session_get_table (self));
-  return self->parts.outcomes;
+  inf_result_writer_set_table (self->parts.result_writer, inf_session_get_table (self));
+  return self->parts.result_writer;
 }
 
 static void
-drop_outcomes (gpointer outcomes)
+drop_result_writer (gpointer result_writer)
 {
-  inf_outcomes_set_table (outcomes, NULL);
+  inf_result_writer_set_table (result_writer, NULL);
 }
 
 static gpointer
 start_jobs (gpointer owner, GError **error)
 {
   InfSession *self = owner;
-  const InfJobKeeper keeper = inf_outcomes_get_keeper (self->parts.outcomes);
+  const InfJobKeeper keeper = inf_result_writer_get_keeper (self->parts.result_writer);
   InfJobQueue *jobs = inf_job_queue_new (inf_session_get_context (self), &keeper);
 
   inf_job_queue_watch_peers (jobs);
@@ -500,15 +500,15 @@ start_transfers (gpointer owner, GError **error)
   InfSession *self = owner;
   InfJobContext *context = inf_session_get_context (self);
 
-  inf_transfers_open (self->parts.transfers, context->links, context->files, list_peers,
-                      context->gossip);
+  inf_transfer_queue_open (self->parts.transfers, context->links, context->files, list_peers,
+                           context->gossip);
   return self->parts.transfers;
 }
 
 static void
 drop_transfers (gpointer transfers)
 {
-  inf_transfers_close (transfers, "this node was disconnected from its grid");
+  inf_transfer_queue_close (transfers, "this node was disconnected from its grid");
 }
 
 /* chat: rooms that are open here, and visits to others. What can't be read of them keeps nobody
@@ -540,7 +540,7 @@ start_registry (gpointer owner, GError **error)
 {
   InfSession *self = owner;
   InfRegistry *registry
-      = inf_registry_new (inf_session_get_gossip (self), get_links (self), self->parts.shelf);
+      = inf_registry_new (inf_session_get_gossip (self), get_links (self), self->parts.owner_files);
 
   inf_registry_set_wish (registry, self->parts.settings->supernode);
   return registry;
@@ -588,7 +588,7 @@ static const InfSessionService services[] = {
   { "disk-watch", start_disk_watch, NULL, (GDestroyNotify)inf_disk_watch_free },
   { "requests", start_requests, NULL, drop_requests },
   { "resources", start_resources, NULL, drop_resources },
-  { "outcomes", start_outcomes, NULL, drop_outcomes },
+  { "result writer", start_result_writer, NULL, drop_result_writer },
   { "jobs", start_jobs, stop_jobs, g_object_unref },
   { "transfers", start_transfers, NULL, drop_transfers },
   { "registry", start_registry, NULL, drop_registry },

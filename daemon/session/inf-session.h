@@ -2,10 +2,10 @@
 
 #include "daemon/inf-machine.h"
 #include "daemon/inf-settings.h"
-#include "daemon/owner/inf-requests.h"
-#include "daemon/session/inf-outcomes.h"
-#include "daemon/usage/inf-resources.h"
-#include "discovery/files/inf-transfers.h"
+#include "daemon/owner/inf-approval.h"
+#include "daemon/session/inf-result-writer.h"
+#include "daemon/usage/inf-usage-monitor.h"
+#include "discovery/files/inf-transfer-queue.h"
 #include "discovery/identity/inf-invite-book.h"
 #include "discovery/registry/inf-registry.h"
 #include "discovery/table/inf-dht.h"
@@ -56,12 +56,12 @@ typedef struct
   InfStore *store;
   InfLedger *ledger;
   InfJobStore *job_store;
-  InfOutcomes *outcomes;
-  InfShelf *shelf;
+  InfResultWriter *result_writer;
+  InfOwnerFiles *owner_files;
   InfTraffic *traffic;
-  InfTransfers *transfers;
-  InfRequests *requests;
-  InfResources *resources;
+  InfTransferQueue *transfers;
+  InfApproval *requests;
+  InfUsageMonitor *resources;
 } InfSessionParts;
 
 InfSession *inf_session_new (const InfSessionParts *parts);

@@ -4,7 +4,7 @@ GVariant *
 inf_view_describe_file (InfNode *node, const InfStoreObject *object)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const InfShelfFile *file = inf_shelf_look (inf_node_get_shelf (node), &object->id);
+  const InfKeptFile *file = inf_owner_files_look (inf_node_get_owner_files (node), &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
   g_variant_dict_insert (&dict, "sha256", "s", hex);
@@ -13,7 +13,7 @@ inf_view_describe_file (InfNode *node, const InfStoreObject *object)
   g_variant_dict_insert (&dict, "added-unix", "x",
                          file ? file->added_unix_us : object->came_unix_us);
   g_variant_dict_insert (&dict, "shared", "b", file != NULL);
-  /* the shelf itself pins what is on it */
+  /* being one of the owner's files counts as a pin */
   g_variant_dict_insert (&dict, "in-use", "b", object->n_pins > (file ? 1 : 0));
   return g_variant_dict_end (&dict);
 }

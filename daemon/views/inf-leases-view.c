@@ -22,7 +22,7 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
 
   inf_peer_id_of_key (&terms->client, &client);
   g_autofree char *client_id = inf_peer_id_to_text (&client);
-  inf_resources_look_at_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
+  inf_usage_monitor_look_at_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
   g_variant_dict_insert (&dict, "id", "s", id);
   g_variant_dict_insert (&dict, "job", "s", job);
   g_variant_dict_insert (&dict, "client", "s", client_id);

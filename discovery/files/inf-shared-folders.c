@@ -19,10 +19,10 @@ struct _InfSharedFolders
   char *state_dir;
   char *index_path;
   InfStore *store;
-  InfShelf *shelf;      /* NULL before the start, and once it is freed */
-  GPtrArray *roots;     /* ends with NULL */
-  GPtrArray *waiting;   /* of GTask: who has changed them since the last scan began */
-  GHashTable *monitors; /* path → GFileMonitor */
+  InfOwnerFiles *owner_files; /* NULL before the start, and once it is freed */
+  GPtrArray *roots;           /* ends with NULL */
+  GPtrArray *waiting;         /* of GTask: who has changed them since the last scan began */
+  GHashTable *monitors;       /* path → GFileMonitor */
   InfFolderIndex *index;
   InfCopy *hashing; /* of the last scan */
   gboolean is_outdated;
@@ -108,7 +108,7 @@ watch_folders (InfSharedFolders *self)
 
 /* Of several files with one content, the first path gives the name. */
 static void
-update_shelf (InfSharedFolders *self, const InfFolderIndex *before)
+update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
 {
   g_autoptr (GHashTable) paths = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
   g_autoptr (InfStorePins) gone = inf_store_pins_new (self->store);
@@ -125,14 +125,15 @@ update_shelf (InfSharedFolders *self, const InfFolderIndex *before)
     }
   g_hash_table_iter_init (&iter, paths);
   while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&path))
-    inf_shelf_show (self->shelf, &file->id, strrchr (path, '/') + 1, file->changed_ns / 1000);
+    inf_owner_files_show (self->owner_files, &file->id, strrchr (path, '/') + 1,
+                          file->changed_ns / 1000);
   g_hash_table_iter_init (&iter, before->files);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
     if (!g_hash_table_contains (paths, file))
       {
         /* so that one thread removes them all */
         inf_store_pins_add (gone, &file->id);
-        inf_shelf_hide (self->shelf, &file->id);
+        inf_owner_files_hide (self->owner_files, &file->id);
       }
   g_clear_pointer (&self->index->pins, inf_store_pins_free);
 }
@@ -165,9 +166,9 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
 
   g_task_propagate_boolean (G_TASK (result), &error);
   self->index = g_steal_pointer (&self->next);
-  if (self->shelf)
+  if (self->owner_files)
     {
-      update_shelf (self, before);
+      update_owner_files (self, before);
       watch_folders (self);
     }
   else if (before->pins)
@@ -181,7 +182,7 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
       else
         g_task_return_boolean (task, TRUE);
     }
-  if (self->shelf && (self->is_outdated || self->index->is_unfinished))
+  if (self->owner_files && (self->is_outdated || self->index->is_unfinished))
     scan_soon (self);
   g_rc_box_release_full (self, folders_clear);
 }
@@ -242,11 +243,11 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   return self;
 }
 
-/* @shelf outlives the folders. */
+/* @owner_files outlives the folders. */
 void
-inf_shared_folders_start (InfSharedFolders *folders, InfShelf *shelf)
+inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files)
 {
-  folders->shelf = shelf;
+  folders->owner_files = owner_files;
   if (folders->roots->len > 0)
     begin_scan (folders);
 }
@@ -262,7 +263,7 @@ inf_shared_folders_rescan (InfSharedFolders *folders)
 void
 inf_shared_folders_free (InfSharedFolders *folders)
 {
-  folders->shelf = NULL;
+  folders->owner_files = NULL;
   inf_copy_cancel (folders->hashing);
   g_clear_handle_id (&folders->soon_timer, g_source_remove);
   g_clear_handle_id (&folders->rare_timer, g_source_remove);
@@ -325,7 +326,7 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
  * inf_shared_folders_set_async:
  * @path: the absolute path of a folder or a file
  * @is_shared: whether it is shared from now on
- * @callback: when that is on the disk, and what is shared no longer is off the shelf. Hashing goes
+ * @callback: when that is on the disk, and files no longer shared are unlisted. Hashing goes
  * on afterwards.
  */
 void

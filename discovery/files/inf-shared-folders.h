@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-shelf.h"
+#include "discovery/files/inf-owner-files.h"
 
 G_BEGIN_DECLS
 
@@ -8,7 +8,7 @@ G_BEGIN_DECLS
  * InfSharedFolders:
  *
  * Folders, or single files, that the owner shares where they lie. It watches them, hashes what is
- * new or has changed in a thread, and keeps the shelf in step. Belongs to the main context.
+ * new or has changed in a thread, and keeps the owner's files in step. Belongs to the main context.
  */
 typedef struct _InfSharedFolders InfSharedFolders;
 
@@ -30,7 +30,7 @@ typedef struct
 } InfSharingState;
 
 InfSharedFolders *inf_shared_folders_new (const char *state_dir, InfStore *store);
-void inf_shared_folders_start (InfSharedFolders *folders, InfShelf *shelf);
+void inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files);
 void inf_shared_folders_rescan (InfSharedFolders *folders);
 void inf_shared_folders_free (InfSharedFolders *folders);
 

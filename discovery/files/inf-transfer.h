@@ -40,7 +40,7 @@ typedef enum
  * @began_unix_us: when it began
  * @ended_unix_us: when it ended; 0 before
  *
- * A file on its way from whichever peer has it. Written by its #InfTransfers alone.
+ * A file on its way from whichever peer has it. Written by its #InfTransferQueue alone.
  */
 typedef struct
 {

@@ -2,7 +2,7 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* Where what the core sends goes: to the socket, over a link, or as a knock at a door. */
+/* Where what the core sends goes: to the socket, over a link, or as a TCP probe. */
 
 /* Where the peer's own word, or whoever named it, says that it is. */
 static char **
@@ -58,27 +58,28 @@ is_own_word (InfGossip *self, const InfPeerId *id, const InfAddress *address)
 /* A router that translates addresses refuses for whoever is behind it: only at an address that the
  * peer itself names does that tell that nobody is there. */
 void
-inf_gossip_knocked (const InfPeerId *peer, const InfAddress *address, InfSwimKnock knock,
-                    gpointer data)
+inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe tcp_probe,
+                       gpointer data)
 {
   InfGossip *self = data;
 
-  if (knock == INF_SWIM_KNOCK_REFUSED && !is_own_word (self, peer, address))
-    knock = INF_SWIM_KNOCK_SILENT;
-  inf_swim_knocked (inf_gossip_core_get_swim (self->core), peer, knock, g_get_monotonic_time ());
+  if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED && !is_own_word (self, peer, address))
+    tcp_probe = INF_SWIM_TCP_PROBE_SILENT;
+  inf_swim_tcp_probed (inf_gossip_core_get_swim (self->core), peer, tcp_probe,
+                       g_get_monotonic_time ());
   inf_gossip_take_actions (self);
 }
 
 /* A link has no address of its own: the peer's word will do. */
 void
-inf_gossip_knock (InfGossip *self, const InfSwimAction *action)
+inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action)
 {
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (&action->peer));
 
   if (!inf_address_is_link (&action->address))
-    inf_knocker_knock (self->knocker, &action->peer, &action->address);
+    inf_tcp_prober_start (self->prober, &action->peer, &action->address);
   else if (peer && inf_record_get_addresses (peer->record, addresses) > 0)
-    inf_knocker_knock (self->knocker, &action->peer, &addresses[0]);
+    inf_tcp_prober_start (self->prober, &action->peer, &addresses[0]);
 }

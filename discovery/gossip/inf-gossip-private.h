@@ -5,7 +5,7 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/gossip/socket/inf-gossip-socket.h"
 #include "discovery/gossip/socket/inf-interface-watch.h"
-#include "discovery/gossip/socket/inf-knocker.h"
+#include "discovery/gossip/socket/inf-tcp-prober.h"
 
 G_BEGIN_DECLS
 
@@ -24,7 +24,7 @@ struct _InfGossip
   InfGossipSocket *socket;
   InfInterfaceWatch *interface_watch; /* NULL where the kernel tells nothing */
   GBytes *own_addresses;              /* of the last look at the interfaces */
-  InfKnocker *knocker;
+  InfTcpProber *prober;
   InfGossipCarryFunc carry; /* NULL where there are no links */
   gpointer carry_data;
   InfGossipMessageFunc listener; /* NULL where nobody listens */
@@ -43,8 +43,8 @@ void inf_gossip_take_actions (InfGossip *self);
 
 /* inf-gossip-delivery.c */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
-void inf_gossip_knock (InfGossip *self, const InfSwimAction *action);
-void inf_gossip_knocked (const InfPeerId *peer, const InfAddress *address, InfSwimKnock knock,
-                         gpointer data);
+void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);
+void inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address,
+                            InfSwimTcpProbe tcp_probe, gpointer data);
 
 G_END_DECLS

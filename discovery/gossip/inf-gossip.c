@@ -166,8 +166,8 @@ act (InfGossip *self, const InfSwimAction *action)
       if (inf_gossip_memory_is_due (self->memory, self->core))
         save_or_complain (self);
       break;
-    case INF_SWIM_KNOCK:
-      inf_gossip_knock (self, action);
+    case INF_SWIM_TCP_PROBE:
+      inf_gossip_tcp_probe (self, action);
       break;
     case INF_SWIM_MESSAGE:
       hear (self, action);
@@ -361,7 +361,7 @@ inf_gossip_start (InfGossip *self, GError **error)
   g_source_set_ready_time (self->timer, 0);
   g_source_attach (self->timer, context);
   inf_gossip_socket_watch (self->socket, context, (GUnixFDSourceFunc)on_readable, self);
-  self->knocker = inf_knocker_new (context, inf_gossip_knocked, self);
+  self->prober = inf_tcp_prober_new (context, inf_gossip_tcp_probed, self);
   self->deadline_us = now_us;
   self->suspended_us = inf_machine_suspended_us ();
   self->interface_watch = inf_interface_watch_new (context, on_interfaces_changed, self);
@@ -514,7 +514,7 @@ inf_gossip_stop (InfGossip *self)
   g_source_destroy (self->timer);
   g_clear_pointer (&self->timer, g_source_unref);
   g_clear_pointer (&self->interface_watch, inf_interface_watch_free);
-  g_clear_pointer (&self->knocker, inf_knocker_free);
+  g_clear_pointer (&self->prober, inf_tcp_prober_free);
   g_clear_pointer (&self->own_addresses, g_bytes_unref);
   g_clear_pointer (&self->socket, inf_gossip_socket_free);
   g_clear_pointer (&self->core, inf_gossip_core_free);

@@ -1,7 +1,7 @@
 #include "discovery/link/inf-link-relay.h"
 
 #include "discovery/link/inf-link-channel-private.h"
-#include "discovery/link/inf-link-pump.h"
+#include "discovery/link/session/inf-link-pump.h"
 
 #include <errno.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* While this process is stopped or swapped out, others knock here to see whether it is there at
- * all; where there is no room for a knock they take it for dead. */
+/* While this process is stopped or swapped out, others connect here to see whether it is there at
+ * all; where there is no room for a TCP probe they take it for dead. */
 #define BACKLOG 512
 #define PAUSE_MS 1000
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/link/inf-link-session.h"
+#include "discovery/link/session/inf-link-session.h"
 #include "discovery/link/inf-links.h"
 
 G_BEGIN_DECLS

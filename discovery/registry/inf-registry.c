@@ -5,9 +5,9 @@
 #include "discovery/registry/inf-registration.h"
 #include "discovery/registry/inf-searcher.h"
 
-/* The driver: connects the cores of this folder to gossip, links, the shelf and the clock.
+/* The driver: connects the cores of this folder to gossip, links, the owner's files and the clock.
  *
- *   inf-supernodes.c      who is a supernode, whether this node is, and with whom it registers
+ *   inf-election.c      who is a supernode, whether this node is, and with whom it registers
  *   inf-registration.c    what its supernode is still to be told
  *   inf-registrar.c       what a supernode takes from members, and answers
  *   inf-search.c          whom a search asks; its driver is inf-searcher.c
@@ -28,14 +28,14 @@ struct _InfRegistry
 
   InfGossip *gossip;
   InfLinks *links; /* NULL once it is over */
-  InfShelf *shelf;
+  InfOwnerFiles *owner_files;
   InfPeerId self;
   GCancellable *cancellable;
   guint timer;
   guint tidying;
 
   InfResourceTable *table; /* what this node shares, and what is registered with it */
-  InfSupernodes *supernodes;
+  InfElection *supernodes;
   InfRegistrar *registrar;
   InfRegistration *registration;
   InfSearcher *searcher;
@@ -57,7 +57,7 @@ inf_registry_finalize (GObject *object)
   inf_searcher_free (self->searcher);
   inf_registration_free (self->registration);
   inf_registrar_free (self->registrar);
-  inf_supernodes_free (self->supernodes);
+  inf_election_free (self->supernodes);
   inf_resource_table_free (self->table);
   G_OBJECT_CLASS (inf_registry_parent_class)->finalize (object);
 }
@@ -81,7 +81,7 @@ static gboolean on_timer (gpointer data);
 static void
 schedule (InfRegistry *self)
 {
-  gint64 deadline_us = MIN (self->review_us, inf_supernodes_get_deadline_us (self->supernodes));
+  gint64 deadline_us = MIN (self->review_us, inf_election_get_deadline_us (self->supernodes));
 
   g_clear_handle_id (&self->timer, g_source_remove);
   if (!self->links)
@@ -122,7 +122,7 @@ withdraw (InfRegistry *self, InfResource *resource)
 }
 
 static void
-on_shelf_changed (const InfShelfFile *file, gboolean is_shared, gpointer user_data)
+on_owner_files_changed (const InfKeptFile *file, gboolean is_shared, gpointer user_data)
 {
   InfRegistry *self = user_data;
   const InfResource draft
@@ -231,7 +231,7 @@ forget_member (InfRegistry *self, const InfPeerId *id)
 {
   inf_registrar_forget (self->registrar, id);
   tidy_later (self);
-  if (inf_supernodes_forget (self->supernodes, id))
+  if (inf_election_forget (self->supernodes, id))
     review_within (self, 0);
 }
 
@@ -242,7 +242,7 @@ look_at_member (InfRegistry *self, const InfPeerId *id)
 
   if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
     forget_member (self, id);
-  else if (inf_supernodes_note (self->supernodes, info))
+  else if (inf_election_note (self->supernodes, info))
     review_within (self, SETTLE_US);
 }
 
@@ -261,7 +261,7 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 static void
 take_role (InfRegistry *self, gint64 now_us)
 {
-  InfSupernode role = inf_supernodes_decide (self->supernodes, self->wish, now_us);
+  InfSupernode role = inf_election_decide (self->supernodes, self->wish, now_us);
   gboolean was_one = inf_registry_is_supernode (self);
 
   if (role == self->role)
@@ -282,14 +282,14 @@ choose_supernode (InfRegistry *self, gint64 now_us)
 {
   inf_registration_set_supernode (
       self->registration,
-      inf_registry_is_supernode (self) ? NULL : inf_supernodes_choose (self->supernodes, now_us),
+      inf_registry_is_supernode (self) ? NULL : inf_election_choose (self->supernodes, now_us),
       now_us);
 }
 
 static void
 review (InfRegistry *self, gint64 now_us)
 {
-  g_autoptr (GPtrArray) supernodes = inf_supernodes_list (self->supernodes, TRUE);
+  g_autoptr (GPtrArray) supernodes = inf_election_list (self->supernodes, TRUE);
 
   /* they may be nearer now */
   for (guint i = 0; i < supernodes->len; i++)
@@ -348,7 +348,7 @@ on_told (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_registration_take_reply (self->registration, &telling->supernode,
                                     is_taken ? (gint64)n_registered : -1, now_us))
     {
-      inf_supernodes_shun (self->supernodes, &telling->supernode, now_us);
+      inf_election_shun (self->supernodes, &telling->supernode, now_us);
       choose_supernode (self, now_us);
     }
   tell_supernode (self, now_us);
@@ -363,7 +363,7 @@ tell_supernode (InfRegistry *self, gint64 now_us)
 
   if (!inf_registration_next (self->registration, now_us, &to, &update))
     return;
-  const InfPeerInfo *supernode = inf_supernodes_look (self->supernodes, &to);
+  const InfPeerInfo *supernode = inf_election_look (self->supernodes, &to);
   g_autoptr (GBytes) request = inf_registry_update_encode (&update, &self->self);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&to, supernode ? (const char *const *)supernode->addresses : NULL);
@@ -461,30 +461,31 @@ on_timer (gpointer data)
  * inf_registry_new:
  * @gossip: who is there; started or not
  * @links: (transfer none): how they are reached, until inf_registry_stop()
- * @shelf: (transfer none): what this node's owner shares, likewise; nothing else is registered
+ * @owner_files: (transfer none): what this node's owner shares, likewise; nothing else is
+ * registered
  *
  * Returns: (transfer full): a registry that is at work
  */
 InfRegistry *
-inf_registry_new (InfGossip *gossip, InfLinks *links, InfShelf *shelf)
+inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files)
 {
   InfRegistry *self = g_object_new (INF_TYPE_REGISTRY, NULL);
   g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
-  g_autoptr (GPtrArray) files = inf_shelf_list (shelf);
+  g_autoptr (GPtrArray) files = inf_owner_files_list (owner_files);
 
   self->gossip = g_object_ref (gossip);
   self->links = links;
-  self->shelf = shelf;
+  self->owner_files = owner_files;
   self->self = *inf_gossip_get_self_id (gossip);
-  self->supernodes = inf_supernodes_new (&self->self);
+  self->supernodes = inf_election_new (&self->self);
   self->registration = inf_registration_new (self->table, &self->self);
   self->searcher = inf_searcher_new (gossip, self->supernodes, self->registrar, self->table);
 
   for (guint i = 0; i < files->len; i++)
-    on_shelf_changed (files->pdata[i], TRUE, self);
+    on_owner_files_changed (files->pdata[i], TRUE, self);
   for (guint i = 0; i < peers->len; i++)
     look_at_member (self, &((const InfPeerInfo *)peers->pdata[i])->id);
-  inf_shelf_set_changed (shelf, on_shelf_changed, self);
+  inf_owner_files_set_changed (owner_files, on_owner_files_changed, self);
   g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
@@ -508,7 +509,7 @@ inf_registry_stop (InfRegistry *registry)
     return;
   registry->links = NULL;
   g_signal_handlers_disconnect_by_data (registry->gossip, registry);
-  inf_shelf_set_changed (registry->shelf, NULL, NULL);
+  inf_owner_files_set_changed (registry->owner_files, NULL, NULL);
   g_cancellable_cancel (registry->cancellable);
   g_clear_handle_id (&registry->timer, g_source_remove);
   g_clear_handle_id (&registry->tidying, g_source_remove);

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "discovery/files/inf-shelf.h"
+#include "discovery/files/inf-owner-files.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
 #include "discovery/registry/inf-resource.h"
-#include "discovery/registry/inf-supernodes.h"
+#include "discovery/registry/inf-election.h"
 
 #include <gio/gio.h>
 
@@ -39,7 +39,7 @@ typedef struct
   gboolean is_forecast;
 } InfFinding;
 
-InfRegistry *inf_registry_new (InfGossip *gossip, InfLinks *links, InfShelf *shelf);
+InfRegistry *inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files);
 void inf_registry_stop (InfRegistry *registry);
 
 void inf_registry_set_wish (InfRegistry *registry, InfSupernodeWish wish);

@@ -17,7 +17,7 @@
 struct _InfSearcher
 {
   InfGossip *gossip;
-  InfSupernodes *supernodes;
+  InfElection *supernodes;
   InfRegistrar *registrar;
   InfResourceTable *table;
   InfPeerId self;
@@ -81,13 +81,13 @@ finish_search (InfSearcher *self, Searching *searching)
   for (guint i = 0; i < found->len; i++)
     {
       InfResource *resource = found->pdata[i];
-      InfPeerInfo *peer = inf_supernodes_look (self->supernodes, &resource->peer);
+      InfPeerInfo *peer = inf_election_look (self->supernodes, &resource->peer);
       if (!peer)
         continue;
       InfFinding *finding = g_new0 (InfFinding, 1);
       finding->resource = inf_resource_ref (resource);
       finding->peer = inf_peer_info_ref (peer);
-      finding->rtt_us = inf_supernodes_measure (self->supernodes, peer, &finding->is_forecast);
+      finding->rtt_us = inf_election_measure (self->supernodes, peer, &finding->is_forecast);
       g_ptr_array_add (findings, finding);
     }
   g_ptr_array_sort (findings, compare_findings);
@@ -180,8 +180,8 @@ on_message (const InfPeerId *from, GBytes *message, gpointer data)
 static void
 add_peers (InfSearcher *self, InfSearch *search, gboolean are_supernodes, guint max_peers)
 {
-  g_autoptr (GPtrArray) peers = inf_supernodes_list (self->supernodes, are_supernodes);
-  gboolean all_listen = inf_supernodes_all_listen (self->supernodes);
+  g_autoptr (GPtrArray) peers = inf_election_list (self->supernodes, are_supernodes);
+  gboolean all_listen = inf_election_all_listen (self->supernodes);
 
   for (guint i = 0; i < MIN (peers->len, max_peers); i++)
     {
@@ -236,7 +236,7 @@ inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task
  * Returns: (transfer full): a searcher that answers others from now on
  */
 InfSearcher *
-inf_searcher_new (InfGossip *gossip, InfSupernodes *supernodes, InfRegistrar *registrar,
+inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *registrar,
                   InfResourceTable *table)
 {
   InfSearcher *searcher = g_new0 (InfSearcher, 1);

@@ -13,8 +13,8 @@ G_BEGIN_DECLS
  */
 typedef struct _InfSearcher InfSearcher;
 
-InfSearcher *inf_searcher_new (InfGossip *gossip, InfSupernodes *supernodes,
-                               InfRegistrar *registrar, InfResourceTable *table);
+InfSearcher *inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *registrar,
+                               InfResourceTable *table);
 void inf_searcher_stop (InfSearcher *searcher);
 void inf_searcher_free (InfSearcher *searcher);
 

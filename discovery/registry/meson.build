@@ -7,7 +7,7 @@ registry_lib = static_library('inf-registry',
   'inf-resource.c',
   'inf-search.c',
   'inf-searcher.c',
-  'inf-supernodes.c',
+  'inf-election.c',
   dependencies: [files_dep, gossip_dep])
 
 registry_dep = declare_dependency(

@@ -1,7 +1,7 @@
 #include "grid/sandbox/inf-bubblewrap.h"
 
 #include "grid/sandbox/inf-sandbox-config-private.h"
-#include "grid/sandbox/inf-staging.h"
+#include "grid/sandbox/helper/inf-staging.h"
 
 #include <glib/gstdio.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
 #include "grid/submit/inf-dispatcher.h"
 
-#include "grid/submit/inf-host-offers.h"
-#include "grid/submit/inf-job-planner.h"
-#include "grid/submit/inf-schedule.h"
+#include "grid/submit/plan/inf-host-offers.h"
+#include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/plan/inf-schedule.h"
 
 /* The driver of the schedule: gives all jobs of this node their hosts. A pass follows at once when
  * a job comes or slots are freed, and at most once a second for what gossip says. It writes nothing

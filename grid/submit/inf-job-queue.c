@@ -5,7 +5,7 @@
 #include "common/inf-tree.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-dispatcher.h"
-#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/inf-job-log.h"
 
 #include <glib/gstdio.h>

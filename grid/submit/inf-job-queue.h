@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/inf-job-runner.h"
-#include "grid/submit/inf-plan.h"
+#include "grid/submit/plan/inf-plan.h"
 
 #include <gio/gio.h>
 

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
-#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/inf-job-stager.h"
 #include "grid/submit/inf-job-needs.h"
 

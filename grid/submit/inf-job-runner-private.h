@@ -6,7 +6,7 @@
 #include "grid/submit/inf-job-runner.h"
 #include "grid/submit/inf-job-stager.h"
 #include "grid/submit/inf-lease-client.h"
-#include "grid/submit/inf-plan.h"
+#include "grid/submit/plan/inf-plan.h"
 
 G_BEGIN_DECLS
 

@@ -2,7 +2,7 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>

@@ -4,7 +4,7 @@
 #include "grid/job/inf-job.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/inf-job-stdin.h"
-#include "grid/submit/inf-plan.h"
+#include "grid/submit/plan/inf-plan.h"
 
 #include <glib-object.h>
 

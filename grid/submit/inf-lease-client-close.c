@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-voucher.h"
-#include "grid/submit/inf-job-planner.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/inf-meter-client.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 grid_submit_lib = static_library('inf-grid-submit',
   'inf-dispatcher.c',
-  'inf-host-offers.c',
+  'plan/inf-host-offers.c',
   'inf-job-launcher.c',
   'inf-job-log.c',
   'inf-job-needs.c',
-  'inf-job-planner.c',
+  'plan/inf-job-planner.c',
   'inf-job-queue.c',
   'inf-job-runner-ending.c',
   'inf-job-runner-files.c',
@@ -21,8 +21,8 @@ grid_submit_lib = static_library('inf-grid-submit',
   'inf-lease-client-movement.c',
   'inf-lease-payer.c',
   'inf-meter-client.c',
-  'inf-plan.c',
-  'inf-schedule.c',
+  'plan/inf-plan.c',
+  'plan/inf-schedule.c',
   dependencies: [job_context_dep, grid_mpi_dep])
 
 grid_submit_dep = declare_dependency(

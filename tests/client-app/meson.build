@@ -25,7 +25,7 @@ client_gui_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets'
 
 if xvfb_run.found()
   foreach name : ['inf-client-chat', 'inf-client-credits', 'inf-client-dialogs', 'inf-client-files',
-                  'inf-client-job', 'inf-client-jobs', 'inf-client-keyboard', 'inf-client-results', 'inf-client-submit',
+                  'inf-job-page', 'inf-client-jobs', 'inf-client-keyboard', 'inf-client-results', 'inf-client-submit',
                   'inf-client-window']
     test(name, xvfb_run,
       args: [gui_command,

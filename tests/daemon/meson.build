@@ -14,8 +14,8 @@ foreach name : ['inf-bus', 'inf-connection', 'inf-disk-watch', 'inf-earnings', '
     suite: ['unit', name == 'inf-machine-claim' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
 
-test('inf-outcomes',
-  executable('test-inf-outcomes', 'test-inf-outcomes.c', link_with: job_fixture_lib, dependencies: daemon_dep),
+test('inf-result-writer',
+  executable('test-inf-result-writer', 'test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
 # the node over HTTP, called by programs and by a browser

@@ -54,11 +54,11 @@ make_parts (Fixture *fixture)
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
   parts->job_store = inf_job_store_open (jobs, NULL);
   fixture->results = inf_results_new (results);
-  parts->outcomes = inf_outcomes_new (fixture->results, parts->store, parts->job_store);
-  parts->shelf = inf_shelf_new (files, parts->store);
-  parts->transfers = inf_transfers_new (parts->store, parts->shelf);
-  parts->requests = inf_requests_new (&fixture->settings);
-  parts->resources = inf_resources_new (fixture->dir, NULL);
+  parts->result_writer = inf_result_writer_new (fixture->results, parts->store, parts->job_store);
+  parts->owner_files = inf_owner_files_new (files, parts->store);
+  parts->transfers = inf_transfer_queue_new (parts->store, parts->owner_files);
+  parts->requests = inf_approval_new (&fixture->settings);
+  parts->resources = inf_usage_monitor_new (fixture->dir, NULL);
 }
 
 static void
@@ -89,11 +89,11 @@ disconnect_and_lock (Fixture *fixture)
   InfSessionParts *parts = &fixture->parts;
 
   g_clear_object (&fixture->session);
-  g_clear_pointer (&parts->resources, inf_resources_free);
-  g_clear_pointer (&parts->requests, inf_requests_free);
+  g_clear_pointer (&parts->resources, inf_usage_monitor_free);
+  g_clear_pointer (&parts->requests, inf_approval_free);
   g_clear_object (&parts->transfers);
-  g_clear_pointer (&parts->shelf, inf_shelf_free);
-  g_clear_pointer (&parts->outcomes, inf_outcomes_free);
+  g_clear_pointer (&parts->owner_files, inf_owner_files_free);
+  g_clear_pointer (&parts->result_writer, inf_result_writer_free);
   g_clear_pointer (&fixture->results, inf_results_unref);
   g_clear_pointer (&parts->job_store, inf_job_store_unref);
   g_clear_pointer (&parts->ledger, inf_ledger_close);

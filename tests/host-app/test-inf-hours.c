@@ -1,4 +1,4 @@
-#include "host-app/inf-hours.h"
+#include "host-app/sharing/inf-hours.h"
 
 static void
 read_text (InfHours *hours, const char *text)

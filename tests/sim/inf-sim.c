@@ -1,9 +1,9 @@
 #include "tests/sim/inf-sim-private.h"
 
 /* The loop and the nodes' lives. Beside it, inf-sim-wire.c carries datagrams,
- * inf-sim-knock.c makes connections, and inf-sim-nodes.c starts, stops and kills. */
+ * inf-sim-tcp-probe.c makes connections, and inf-sim-nodes.c starts, stops and kills. */
 
-/* As many accusations and pulses as may be on their way at once. */
+/* As many accusations and heartbeats as may be on their way at once. */
 #define N_WORDS 65521
 
 /**
@@ -302,8 +302,8 @@ handle (InfSim *sim, InfEvent *event)
       g_autofree Call *call = event->data;
       call->call (sim, event->to, call->data);
     }
-  else if (event->kind == INF_SIM_EVENT_KNOCKED)
-    inf_sim_tell_knocked (sim, event);
+  else if (event->kind == INF_SIM_EVENT_TCP_PROBED)
+    inf_sim_tell_tcp_probed (sim, event);
   else
     inf_sim_deliver (sim, event);
 }

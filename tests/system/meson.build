@@ -1,14 +1,14 @@
 # Whole grids: every machine of a lab runs the programs of the build tree.
 grid_fixture = static_library('grid-fixture',
-  'grid-checks.c',
-  'grid-fixture.c',
-  'grid-jobs.c',
-  'grid-logs.c',
-  'grid-members.c',
-  'grid-reference.c',
-  'grid-table.c',
-  'grid-talker.c',
-  'grid-views.c',
+  'fixture/grid-checks.c',
+  'fixture/grid-fixture.c',
+  'fixture/grid-jobs.c',
+  'fixture/grid-logs.c',
+  'fixture/grid-members.c',
+  'fixture/grid-reference.c',
+  'fixture/grid-table.c',
+  'fixture/grid-talker.c',
+  'fixture/grid-views.c',
   dependencies: [lab_fixture_dep, json_dep])
 grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
@@ -18,14 +18,14 @@ grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infini
   infinity_chat_rank, task_programs]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
-grid_app = executable('grid-app', 'grid-app.c', dependencies: dbus_dep)
-grid_clock = shared_module('grid-clock', 'grid-clock.c', name_prefix: '')
-grid_guest = executable('grid-guest', 'grid-guest.c', dependencies: grid_chat_dep)
-grid_halt = shared_module('grid-halt', 'grid-halt.c', name_prefix: '', dependencies: glib_dep)
-grid_liar = executable('grid-liar', 'grid-liar.c', dependencies: gossip_dep)
-grid_payload = executable('grid-payload', 'grid-payload.c')
-grid_replayer = executable('grid-replayer', 'grid-replayer.c')
-grid_stranger = executable('grid-stranger', 'grid-stranger.c', dependencies: ssh_dep)
+grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
+grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
+grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
+grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
+grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
+grid_payload = executable('grid-payload', 'fixture/grid-payload.c')
+grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
+grid_stranger = executable('grid-stranger', 'fixture/grid-stranger.c', dependencies: ssh_dep)
 
 system_tests = {
   'inf-cancel': [],

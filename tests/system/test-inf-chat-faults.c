@@ -1,4 +1,4 @@
-#include "tests/system/grid-talker.h"
+#include "tests/system/fixture/grid-talker.h"
 
 /* Members who go on writing to each other while machines and networks fail. */
 

@@ -1,4 +1,4 @@
-#include "tests/system/grid-talker.h"
+#include "tests/system/fixture/grid-talker.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/fixture/grid-fixture.h"
 
 /* Who is there: found quickly, missed quickly, and nobody missed who is there. */
 

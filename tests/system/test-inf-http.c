@@ -1,4 +1,4 @@
-#include "tests/system/grid-views.h"
+#include "tests/system/fixture/grid-views.h"
 
 #include "tests/lab/lab-fixture.h"
 

@@ -1,5 +1,5 @@
-#include "tests/system/grid-checks.h"
-#include "tests/system/grid-views.h"
+#include "tests/system/fixture/grid-checks.h"
+#include "tests/system/fixture/grid-views.h"
 
 #include "tests/lab/lab-fixture.h"
 

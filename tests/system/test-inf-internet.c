@@ -1,4 +1,4 @@
-#include "tests/system/grid-checks.h"
+#include "tests/system/fixture/grid-checks.h"
 
 #include <string.h>
 

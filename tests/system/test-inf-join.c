@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/fixture/grid-fixture.h"
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"

@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/fixture/grid-fixture.h"
 
 /* What nodes tell each other of themselves, as `infinity peers` shows it. */
 

@@ -1,4 +1,4 @@
-#include "tests/system/grid-checks.h"
+#include "tests/system/fixture/grid-checks.h"
 
 /* Eighty jobs of oak under a hundred faults, two at a time. The seed fixes which faults come in
  * which order; where in a job they strike differs from run to run. */

@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/fixture/grid-fixture.h"
 
 /* enough for chunks, which the earlier release does not know */
 #define N_INTEGERS 200000

@@ -1,5 +1,5 @@
-#include "tests/system/grid-checks.h"
-#include "tests/system/grid-views.h"
+#include "tests/system/fixture/grid-checks.h"
+#include "tests/system/fixture/grid-views.h"
 
 /* A machine that stands still for a while, as with its lid closed: it takes nobody for dead when it
  * comes to, and is soon one of them again. The minute is for `-m slow`. */

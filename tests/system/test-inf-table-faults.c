@@ -1,4 +1,4 @@
-#include "tests/system/grid-table.h"
+#include "tests/system/fixture/grid-table.h"
 
 #include <signal.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tests/system/grid-table.h"
+#include "tests/system/fixture/grid-table.h"
 
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"

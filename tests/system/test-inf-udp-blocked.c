@@ -1,4 +1,4 @@
-#include "tests/system/grid-fixture.h"
+#include "tests/system/fixture/grid-fixture.h"
 
 /* Machines behind a filter that lets no UDP through are in the grid like any other. */
 

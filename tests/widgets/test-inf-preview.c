@@ -1,7 +1,7 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "tests/widgets/inf-gui-test.h"
-#include "widgets/preview/inf-file-rows.h"
+#include "widgets/preview/inf-row-model.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>

@@ -1,4 +1,4 @@
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 
 #include "common/inf-autostart.h"
 #include "tests/widgets/inf-desktop-node.h"

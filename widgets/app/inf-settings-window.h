@@ -1,6 +1,6 @@
 #pragma once
 
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 
 #include <adwaita.h>
 

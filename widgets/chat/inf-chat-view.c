@@ -1,6 +1,6 @@
 #include "widgets/chat/inf-chat-view.h"
 
-#include "widgets/chat/inf-chat-lines.h"
+#include "widgets/chat/inf-chat-transcript.h"
 #include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-words.h"
 #include "widgets/inf-accessible.h"
@@ -39,8 +39,8 @@ struct _InfChatView
   GtkLabel *problem;
   GtkWidget *again;
   GtkStack *stack;
-  InfChatLines *lines;
-  InfChatLines *found;
+  InfChatTranscript *lines;
+  InfChatTranscript *found;
   GtkWidget *whom_bar;
   GtkLabel *whom_label;
   GtkEditable *entry;
@@ -212,7 +212,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   /* somebody types on, or the view is gone */
   if (!found && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  inf_chat_lines_set_model (self->found, found);
+  inf_chat_transcript_set_model (self->found, found);
   self->search_page = found && g_list_model_get_n_items (found) ? "found" : "nothing-found";
   update (self);
 }
@@ -429,7 +429,7 @@ inf_chat_view_class_init (InfChatViewClass *klass)
   widget_class->unmap = inf_chat_view_unmap;
   signals[CLOSED] = g_signal_new ("closed", INF_TYPE_CHAT_VIEW, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                   NULL, G_TYPE_NONE, 0);
-  g_type_ensure (INF_TYPE_CHAT_LINES);
+  g_type_ensure (INF_TYPE_CHAT_TRANSCRIPT);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-chat-view.ui");
   gtk_widget_class_bind_template_child (widget_class, InfChatView, toasts);
@@ -500,7 +500,7 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
   gtk_toggle_button_set_active (self->search_button, FALSE);
   gtk_editable_set_text (self->entry, "");
   set_whom (self, NULL, NULL);
-  inf_chat_lines_set_model (self->lines, inf_conversation_get_lines (conversation));
+  inf_chat_transcript_set_model (self->lines, inf_conversation_get_lines (conversation));
   update (self);
   update_read (self);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "widgets/app/inf-service.h"
+#include "client/inf-service.h"
 #include "widgets/chat/inf-conversation.h"
 
 G_BEGIN_DECLS

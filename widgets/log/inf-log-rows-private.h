@@ -12,7 +12,7 @@ typedef struct
   gsize size_bytes;
   gboolean is_selected;
   gboolean is_stale;
-} InfLogRow;
+} InfLogChild;
 
 /**
  * InfLogRows:
@@ -29,7 +29,7 @@ struct _InfLogRows
   InfLogLines *lines;   /* not owned */
   InfLogSearch *search; /* not owned */
   GtkAdjustment *adjustments[2];
-  GArray *rows;              /* InfLogRow */
+  GArray *rows;              /* InfLogChild */
   guint64 first_row;         /* of the log, when it was last looked at */
   InfLogMatch match;         /* where one is, G_MAXUINT64 nowhere */
   PangoAttrList *attributes; /* of the row that is being bound */

@@ -12,7 +12,7 @@ redraw (InfLogRows *self)
 
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "log.copy", has_selection);
   for (guint i = 0; i < self->rows->len; i++)
-    g_array_index (self->rows, InfLogRow, i).is_stale = TRUE;
+    g_array_index (self->rows, InfLogChild, i).is_stale = TRUE;
   gtk_widget_queue_allocate (GTK_WIDGET (self));
 }
 

@@ -194,7 +194,7 @@ on_match (const InfLogMatch *match, gpointer user_data)
 
 /* Gives a child the row it is to show. */
 static void
-bind (InfLogRows *self, InfLogRow *row, guint64 number)
+bind (InfLogRows *self, InfLogChild *row, guint64 number)
 {
   gsize size_bytes;
   const char *text = inf_log_lines_peek_row (self->lines, number, &size_bytes);
@@ -223,7 +223,7 @@ bind (InfLogRows *self, InfLogRow *row, guint64 number)
       gtk_accessible_update_state (GTK_ACCESSIBLE (row->child), GTK_ACCESSIBLE_STATE_SELECTED,
                                    is_selected, -1);
     }
-  *row = (InfLogRow){ row->child, number, size_bytes, is_selected, FALSE };
+  *row = (InfLogChild){ row->child, number, size_bytes, is_selected, FALSE };
 }
 
 /* The children stand for the rows that are seen, each for every n-th, so that scrolling by a row
@@ -238,7 +238,7 @@ place_rows (InfLogRows *self)
 
   for (guint64 number = first; number < first + n_children; number++)
     {
-      InfLogRow *row = &g_array_index (self->rows, InfLogRow, number % n_children);
+      InfLogChild *row = &g_array_index (self->rows, InfLogChild, number % n_children);
       gboolean is_seen
           = is_kept (self, number) && place.y < gtk_widget_get_height (GTK_WIDGET (self));
 
@@ -263,7 +263,7 @@ add_children (InfLogRows *self)
 {
   while (self->rows->len < get_n_needed (self))
     {
-      InfLogRow row = { .is_stale = TRUE };
+      InfLogChild row = { .is_stale = TRUE };
 
       row.child = g_object_new (GTK_TYPE_INSCRIPTION, "css-name", "line", "accessible-role",
                                 GTK_ACCESSIBLE_ROLE_LIST_ITEM, "xalign", 0.0f, "yalign", 0.0f,
@@ -286,7 +286,7 @@ on_tick (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
       add_children (self);
       /* which row a child stands for goes by their number */
       for (guint i = 0; i < self->rows->len; i++)
-        g_array_index (self->rows, InfLogRow, i).is_stale = TRUE;
+        g_array_index (self->rows, InfLogChild, i).is_stale = TRUE;
     }
   configure (self);
   gtk_widget_queue_allocate (widget);
@@ -311,7 +311,7 @@ void
 inf_log_rows_highlight (InfLogRows *self)
 {
   for (guint i = 0; i < self->rows->len; i++)
-    g_array_index (self->rows, InfLogRow, i).is_stale = TRUE;
+    g_array_index (self->rows, InfLogChild, i).is_stale = TRUE;
   self->match = (InfLogMatch){ .row = G_MAXUINT64 };
   gtk_widget_queue_allocate (GTK_WIDGET (self));
 }
@@ -465,7 +465,7 @@ inf_log_rows_dispose (GObject *object)
   set_adjustment (self, 0, NULL);
   set_adjustment (self, 1, NULL);
   for (guint i = 0; i < self->rows->len; i++)
-    gtk_widget_unparent (GTK_WIDGET (g_array_index (self->rows, InfLogRow, i).child));
+    gtk_widget_unparent (GTK_WIDGET (g_array_index (self->rows, InfLogChild, i).child));
   g_array_set_size (self->rows, 0);
   g_clear_pointer (&self->menu, gtk_widget_unparent);
   self->lines = NULL;
@@ -514,7 +514,7 @@ inf_log_rows_class_init (InfLogRowsClass *klass)
 static void
 inf_log_rows_init (InfLogRows *self)
 {
-  self->rows = g_array_new (FALSE, TRUE, sizeof (InfLogRow));
+  self->rows = g_array_new (FALSE, TRUE, sizeof (InfLogChild));
   self->is_following = TRUE;
   self->match.row = G_MAXUINT64;
   gtk_widget_add_css_class (GTK_WIDGET (self), "monospace");

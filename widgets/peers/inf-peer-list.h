@@ -1,7 +1,7 @@
 #pragma once
 
-#include "widgets/app/inf-service.h"
-#include "widgets/inf-keyed-list.h"
+#include "client/inf-service.h"
+#include "client/inf-keyed-list.h"
 #include "widgets/peers/inf-peer-item.h"
 
 #include <gio/gio.h>

@@ -1,6 +1,6 @@
 #include "widgets/preview/inf-preview-load.h"
 
-#include "widgets/preview/inf-file-rows.h"
+#include "widgets/preview/inf-row-model.h"
 #include "widgets/preview/inf-picture.h"
 
 #define TAIL_BYTES 4096
@@ -25,9 +25,9 @@ static void
 look_into (InfPreviewLoad *load, GCancellable *cancellable)
 {
   guint64 size_bytes = inf_foreign_file_get_size (load->file);
-  g_autofree guint8 *head = g_malloc (INF_FILE_ROWS_HEAD_BYTES);
+  g_autofree guint8 *head = g_malloc (INF_ROW_MODEL_HEAD_BYTES);
   guint8 tail[TAIL_BYTES];
-  gsize n_head = inf_foreign_file_read (load->file, 0, head, INF_FILE_ROWS_HEAD_BYTES);
+  gsize n_head = inf_foreign_file_read (load->file, 0, head, INF_ROW_MODEL_HEAD_BYTES);
   gsize n_tail = (gsize)MIN (size_bytes, TAIL_BYTES);
   g_autoptr (GError) error = NULL;
   const char *mime_type;

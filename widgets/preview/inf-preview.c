@@ -2,7 +2,7 @@
 
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-phrases.h"
-#include "widgets/preview/inf-file-rows.h"
+#include "widgets/preview/inf-row-model.h"
 #include "widgets/preview/inf-preview-load.h"
 
 #include <glib/gi18n.h>
@@ -27,7 +27,7 @@ struct _InfPreview
   char *name;
   GCancellable *cancellable; /* while it loads */
   InfPreviewLoad *load;
-  InfFileRows *rows;
+  InfRowModel *rows;
   guint columns;
   guint fit_id;
   GtkStack *stack;
@@ -50,7 +50,7 @@ count_place_digits (InfPreview *self)
 {
   g_autofree char *last = NULL;
 
-  if (!self->load || !inf_file_rows_are_unbroken (self->load->file, self->load->head))
+  if (!self->load || !inf_row_model_are_unbroken (self->load->file, self->load->head))
     return 0;
   last = g_strdup_printf ("%'" G_GUINT64_FORMAT, inf_foreign_file_get_size (self->load->file));
   return (int)g_utf8_strlen (last, -1);
@@ -82,7 +82,7 @@ on_bind (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer use
   GtkWidget *place = gtk_widget_get_first_child (gtk_list_item_get_child (list_item));
   GtkWidget *text = gtk_widget_get_next_sibling (place);
   gboolean is_unbroken
-      = self->rows && inf_file_rows_are_unbroken (self->load->file, self->load->head);
+      = self->rows && inf_row_model_are_unbroken (self->load->file, self->load->head);
   g_autofree char *digits = NULL;
 
   gtk_label_set_text (GTK_LABEL (text),
@@ -130,11 +130,11 @@ describe_lines (InfPreview *self)
   guint n_rows = g_list_model_get_n_items (G_LIST_MODEL (self->rows));
   g_autofree char *number = g_strdup_printf ("%'u", n_rows);
 
-  if (inf_file_rows_are_unbroken (self->load->file, self->load->head))
+  if (inf_row_model_are_unbroken (self->load->file, self->load->head))
     return g_strdup (_ ("One long line"));
-  if (!inf_file_rows_is_complete (self->rows))
+  if (!inf_row_model_is_complete (self->rows))
     return g_strdup (_ ("Counting rows…"));
-  if (inf_file_rows_is_full (self->rows))
+  if (inf_row_model_is_full (self->rows))
     /* Translators: how much of a file is shown, which is longer */
     return g_strdup_printf (_ ("The first %s rows"), number);
   return g_strdup_printf (ngettext ("%s row", "%s rows", n_rows), number);
@@ -164,7 +164,7 @@ update_foot (InfPreview *self)
   gtk_widget_set_visible (self->places, self->rows != NULL);
   gtk_widget_set_visible (GTK_WIDGET (self->place),
                           self->rows
-                              && inf_file_rows_are_unbroken (self->load->file, self->load->head));
+                              && inf_row_model_are_unbroken (self->load->file, self->load->head));
   gtk_widget_set_visible (self->changed,
                           self->load && inf_foreign_file_has_changed (self->load->file));
 }
@@ -187,7 +187,7 @@ show_rows (InfPreview *self)
 
   self->columns = count_columns (self);
   g_clear_object (&self->rows);
-  self->rows = inf_file_rows_new (self->load->file, self->load->head, self->columns);
+  self->rows = inf_row_model_new (self->load->file, self->load->head, self->columns);
   g_signal_connect_object (self->rows, "complete", G_CALLBACK (update_foot), self,
                            G_CONNECT_SWAPPED);
   selection = gtk_no_selection_new (G_LIST_MODEL (g_object_ref (self->rows)));

@@ -34,7 +34,7 @@ typedef enum
  * @summary: a digest of everything that the sender knows
  * @coordinate: (nullable): where in the network the sender is, in its own answers, and where it
  *   sees the recipient unless that knows
- * @liveness: (element-type GBytes) (nullable): accusations and pulses
+ * @liveness: (element-type GBytes) (nullable): accusations and heartbeats
  * @records: (element-type GBytes) (nullable): news that peers signed about themselves
  * @revocations: (nullable): the founder's list of who was removed
  *

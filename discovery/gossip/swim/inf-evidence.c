@@ -12,7 +12,7 @@ typedef struct
   guint sweep_at;
 } Pool;
 
-/* An accusation, or a pulse, which has no accuser. */
+/* An accusation, or a heartbeat, which has no accuser. */
 typedef struct
 {
   guint64 subject;
@@ -186,8 +186,8 @@ inf_evidence_prove_certificate (InfEvidence *evidence, GBytes *bytes)
  * @evidence: a new pool
  * @n_words: how many
  *
- * Has it remember accusations and pulses that were true. One node alone hardly ever needs the same
- * one twice; thousands in one process all need it.
+ * Has it remember accusations and heartbeats that were true. One node alone hardly ever needs the
+ * same one twice; thousands in one process all need it.
  */
 void
 inf_evidence_remember_words (InfEvidence *evidence, guint n_words)
@@ -218,24 +218,26 @@ is_same_word (const Word *a, const Word *b)
 }
 
 /**
- * inf_evidence_prove_pulse:
+ * inf_evidence_prove_heartbeat:
  * @evidence: a pool
- * @pulse: a pulse, from anyone
+ * @heartbeat: a heartbeat, from anyone
  * @subject: the key of the member that it names
  *
  * Returns: whether that member signed it
  */
 gboolean
-inf_evidence_prove_pulse (InfEvidence *evidence, const InfPulse *pulse, const InfPublicKey *subject)
+inf_evidence_prove_heartbeat (InfEvidence *evidence, const InfHeartbeat *heartbeat,
+                              const InfPublicKey *subject)
 {
-  Word word = { .subject = pulse->subject, .incarnation = pulse->incarnation, .key = *subject };
-  memcpy (word.signature, pulse->signature, sizeof word.signature);
+  Word word
+      = { .subject = heartbeat->subject, .incarnation = heartbeat->incarnation, .key = *subject };
+  memcpy (word.signature, heartbeat->signature, sizeof word.signature);
   Word *place = find_place (evidence, &word);
 
   if (place && is_same_word (place, &word))
     return TRUE;
   evidence->n_verified++;
-  if (!inf_pulse_verify (pulse, evidence->grid, subject))
+  if (!inf_heartbeat_verify (heartbeat, evidence->grid, subject))
     return FALSE;
   if (place)
     *place = word;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/gossip/message/inf-accusation.h"
-#include "discovery/gossip/message/inf-pulse.h"
+#include "discovery/gossip/message/inf-heartbeat.h"
 #include "discovery/gossip/message/inf-record.h"
 #include "discovery/identity/inf-certificate.h"
 
@@ -29,8 +29,8 @@ InfRecord *inf_evidence_prove_record (InfEvidence *evidence, InfRecord *record);
 InfCertificate *inf_evidence_prove_certificate (InfEvidence *evidence, GBytes *bytes);
 
 void inf_evidence_remember_words (InfEvidence *evidence, guint n_words);
-gboolean inf_evidence_prove_pulse (InfEvidence *evidence, const InfPulse *pulse,
-                                   const InfPublicKey *subject);
+gboolean inf_evidence_prove_heartbeat (InfEvidence *evidence, const InfHeartbeat *heartbeat,
+                                       const InfPublicKey *subject);
 gboolean inf_evidence_prove_accusation (InfEvidence *evidence, const InfAccusation *accusation,
                                         const InfPublicKey *accuser);
 

@@ -1,8 +1,8 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* This node's word that it lives: a pulse with a higher incarnation, which only it can sign. One
- * accuser alone can't evict it, so he alone is answered; it takes two to make it tell everybody.
- * Thus a member that accuses everyone costs each a datagram now and then. */
+/* This node's word that it lives: a heartbeat with a higher incarnation, which only it can sign.
+ * One accuser alone can't evict it, so he alone is answered; it takes two to make it tell
+ * everybody. Thus a member that accuses everyone costs each a datagram now and then. */
 #define N_ACCUSERS_TO_TELL_ALL 2
 #define N_DEFENDERS 4
 #define TELL_ALL_GAP_US (INF_SWIM_SECOND_US / 2)
@@ -12,18 +12,19 @@
 #define N_GREETED 8
 
 static void
-send_pulse (InfSwim *swim, const InfPeer *recipient)
+send_heartbeat (InfSwim *swim, const InfPeer *recipient)
 {
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
   g_auto (InfProbe) probe = {
     .type = INF_PROBE_NEWS,
     .summary = inf_swim_get_summary (swim),
     .liveness = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
   };
 
-  inf_pulse_make (inf_membership_get_keypair (swim->membership),
-                  inf_membership_get_grid (swim->membership), swim->self.incarnation, &pulse);
-  g_ptr_array_add (probe.liveness, inf_pulse_encode (&pulse));
+  inf_heartbeat_make (inf_membership_get_keypair (swim->membership),
+                      inf_membership_get_grid (swim->membership), swim->self.incarnation,
+                      &heartbeat);
+  g_ptr_array_add (probe.liveness, inf_heartbeat_encode (&heartbeat));
   g_autoptr (GBytes) payload = inf_probe_encode (&probe);
   inf_swim_send (swim, recipient, payload);
 }
@@ -43,11 +44,12 @@ static void
 tell_all (InfSwim *swim, guint n_at_once, gint64 now_us)
 {
   InfPeer *peers[MAX (N_DEFENDERS, N_GREETED)];
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
 
-  inf_pulse_make (inf_membership_get_keypair (swim->membership),
-                  inf_membership_get_grid (swim->membership), swim->self.incarnation, &pulse);
-  g_autoptr (GBytes) bytes = inf_pulse_encode (&pulse);
+  inf_heartbeat_make (inf_membership_get_keypair (swim->membership),
+                      inf_membership_get_grid (swim->membership), swim->self.incarnation,
+                      &heartbeat);
+  g_autoptr (GBytes) bytes = inf_heartbeat_encode (&heartbeat);
   inf_swim_tell_liveness (swim, swim->self.hint, 0, bytes, now_us);
   guint n_peers = inf_swim_choose_live (swim, 0, n_at_once, peers);
   for (guint i = 0; i < n_peers; i++)
@@ -61,7 +63,7 @@ deny_to_one (InfSwim *swim, const InfPeer *sender, gint64 now_us)
     return;
   swim->defence.objected_us = now_us;
   raise_incarnation (swim);
-  send_pulse (swim, sender);
+  send_heartbeat (swim, sender);
 }
 
 /* @sender takes this node for dead, in @incarnation. */
@@ -69,7 +71,7 @@ void
 inf_swim_deny_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation, gint64 now_us)
 {
   if (incarnation < swim->self.incarnation)
-    send_pulse (swim, sender);
+    send_heartbeat (swim, sender);
   else if (incarnation == swim->self.incarnation)
     deny_to_one (swim, sender, now_us);
 }
@@ -84,7 +86,7 @@ inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
     return;
   if (accusation->incarnation < swim->self.incarnation)
     {
-      send_pulse (swim, sender);
+      send_heartbeat (swim, sender);
       return;
     }
   inf_suspicion_get_rules (inf_roster_count_live (swim->roster), &rules);
@@ -97,7 +99,7 @@ inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
       swim->defence.objected_us = now_us;
       inf_local_health_worsen (&swim->probing.health);
       raise_incarnation (swim);
-      send_pulse (swim, sender);
+      send_heartbeat (swim, sender);
       tell_all (swim, N_DEFENDERS, now_us);
     }
   else if (accusation->accuser == sender->hint)

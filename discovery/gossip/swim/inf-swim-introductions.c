@@ -72,7 +72,7 @@ inf_swim_receive_introduction (InfSwim *swim, const InfIntroduction *introductio
 
   if (!peer)
     return;
-  inf_wants_remove (swim->sync.wants, peer->hint);
+  inf_want_list_remove (swim->sync.wants, peer->hint);
   if (is_new && introduction->has_address && !inf_peer_get_contact (peer)->has_address)
     {
       InfContact *contact = inf_peer_ensure_contact (peer);

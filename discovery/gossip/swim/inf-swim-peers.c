@@ -4,9 +4,9 @@
  *
  *             record             no answer, or accused by K: see inf-swim-suspects.c
  *   unknown ─────────→ alive ──────────────────────────────────────────────────→ suspect
- *                       ↑ ↑ ←─ direct sign of life, or pulse or record of a ────┘  │ ↑
+ *                       ↑ ↑ ←─ direct sign of life, or heartbeat or record of a ┘  │ ↑
  *                       │ │    higher incarnation                                 │ │
- *   record of a higher  │ └─── pulse or record of a higher incarnation ──── dead ←┘ │
+ *   record of a higher  │ └─ heartbeat or record of a higher incarnation ── dead ←┘ │
  *   incarnation         │                                                            │
  *                       left ←── record that says goodbye, from any state            │
  *                                                                                    │
@@ -240,7 +240,7 @@ inf_swim_admit_news (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes,
   guint64 hint = inf_peer_hint (inf_record_get_peer_id (record));
   InfPeer *peer = inf_roster_find (swim->roster, hint);
   if (!peer)
-    inf_wants_add (swim->sync.wants, hint, sender->hint, now_us);
+    inf_want_list_add (swim->sync.wants, hint, sender->hint, now_us);
   else if (peer->is_self)
     outdo_former_self (swim, record, now_us);
   else if (inf_peer_id_equal (inf_record_get_peer_id (record),
@@ -294,8 +294,8 @@ forget_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
     }
   inf_swim_drop_probe (swim, peer->hint);
   inf_swim_forget_suspect (swim, peer->hint);
-  g_hash_table_remove (swim->suspicion.pulses, &peer->hint);
-  inf_rumours_forget (swim->rumours, peer->hint);
+  g_hash_table_remove (swim->suspicion.heartbeats, &peer->hint);
+  inf_rumour_queue_forget (swim->rumours, peer->hint);
   inf_roster_remove (swim->roster, peer);
 }
 

@@ -2,13 +2,13 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
-#include "discovery/gossip/message/inf-pulse.h"
+#include "discovery/gossip/message/inf-heartbeat.h"
 #include "discovery/gossip/swim/inf-local-health.h"
 #include "discovery/gossip/swim/inf-observed.h"
-#include "discovery/gossip/swim/inf-rumours.h"
+#include "discovery/gossip/swim/inf-rumour-queue.h"
 #include "discovery/gossip/swim/inf-suspicion.h"
 #include "discovery/gossip/swim/inf-swim.h"
-#include "discovery/gossip/swim/inf-wants.h"
+#include "discovery/gossip/swim/inf-want-list.h"
 
 G_BEGIN_DECLS
 
@@ -33,7 +33,7 @@ typedef struct
   gboolean has_answer; /* of any relay, good or bad */
   gboolean has_reminded;
   gboolean only_measures;
-  InfSwimKnock knock;
+  InfSwimTcpProbe tcp_probe;
 } InfSwimProbe;
 
 /* Pings that are made for another node. */
@@ -45,7 +45,7 @@ typedef struct
   guint n_pings;
   gint64 next_ping_us;
   gint64 until_us;
-  gboolean is_slow; /* a knock was answered */
+  gboolean is_slow; /* a TCP probe was answered */
 } InfSwimRelay;
 
 /* Where a member may be. */
@@ -116,8 +116,8 @@ typedef struct
 /* inf-swim-suspects.c: who may be dead. */
 typedef struct
 {
-  GHashTable *suspects; /* hint → InfSuspect */
-  GHashTable *pulses;   /* hint → InfPulse, of those whose record is of a lower incarnation */
+  GHashTable *suspects;   /* hint → InfSuspect */
+  GHashTable *heartbeats; /* hint → InfHeartbeat, of those whose record is of a lower incarnation */
   gint64 next_death_us;
 } InfSwimSuspicion;
 
@@ -150,7 +150,7 @@ typedef struct
   guint64 bulk_partner; /* who knows much that this node lacks, 0 for nobody */
   gint64 bulk_us;       /* G_MAXINT64 while what it has told is still coming */
   guint n_bulk_tries;
-  InfWants *wants;
+  InfWantList *wants;
 } InfSwimSync;
 
 /* inf-swim-seeds.c: where members may be. */
@@ -186,7 +186,7 @@ struct _InfSwim
   GQueue actions;
   InfEvidence *evidence;
   InfRoster *roster;
-  InfRumours *rumours;
+  InfRumourQueue *rumours;
 
   /* inf-swim-neighbours.c */
   GArray *neighbours; /* InfNeighbour; who was chosen last, NULL before */
@@ -275,7 +275,7 @@ void inf_swim_probe_answered (InfSwim *swim, InfPeer *peer);
 void inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *answer,
                               gint64 now_us);
 gint64 inf_swim_get_retry_us (const InfPeer *peer);
-void inf_swim_knock (InfSwim *swim, const InfPeer *peer);
+void inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer);
 guint64 inf_swim_make_schedule_secret (const InfGrid *grid);
 void inf_swim_schedule_probe (InfSwim *swim, gint64 now_us);
 void inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
@@ -288,7 +288,8 @@ void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 void inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
                      gint64 now_us);
 void inf_swim_relays_answered (InfSwim *swim, guint64 target);
-void inf_swim_relay_knocked (InfSwim *swim, guint64 target, InfSwimKnock knock, gint64 now_us);
+void inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe,
+                                gint64 now_us);
 void inf_swim_tick_relays (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_relays_deadline_us (const InfSwim *swim);
 

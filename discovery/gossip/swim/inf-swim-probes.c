@@ -12,10 +12,10 @@
  *    ├→ ping again, and so on every r
  *    │ 2r
  *    ├→ three others are asked to ping; a hello, in case the target does not know this node; all
- *    │  its addresses, the link; a knock at its door, where TCP answers though the process is
+ *    │  its addresses, the link; a TCP probe, which is answered though the process is
  *    │  stopped
  *    │ the relays' patience and 4r, times this node's health
- *    ├→ a knock was answered: the process is there, and slow; ask on, for 15 s
+ *    ├→ a TCP probe was answered: the process is there, and slow; ask on, for 15 s
  *    ├→ no relay said anything: it may be this node that is cut off; ask others, for a while
  *    └→ this node accuses the target
  *
@@ -32,7 +32,7 @@
 /* How long a node that no relay answers goes on asking. */
 #define CUT_OFF_PATIENCE_US (4 * INF_SWIM_SECOND_US)
 
-/* A refused knock shortens a probe to so many pings. */
+/* A refused TCP probe shortens a probe to so many pings. */
 #define N_PINGS_IF_REFUSED 4
 
 /* A probe with what news fits. A recipient that is accused hears of it from everyone that it hears
@@ -121,7 +121,7 @@ begin (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us)
     .indirect_us = now_us + 2 * retry_us,
     .give_up_us = now_us + patience_us (swim, retry_us),
     .only_measures = only_measures,
-    .knock = INF_SWIM_KNOCK_SILENT,
+    .tcp_probe = INF_SWIM_TCP_PROBE_SILENT,
   };
 
   swim->probing.next_sequence += INF_SWIM_MAX_PINGS;
@@ -203,7 +203,7 @@ remind_relays (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
 
 /* Wherever @peer listens. */
 void
-inf_swim_knock (InfSwim *swim, const InfPeer *peer)
+inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
@@ -211,7 +211,7 @@ inf_swim_knock (InfSwim *swim, const InfPeer *peer)
   if (!contact->has_address && inf_record_get_addresses (peer->record, addresses) == 0)
     return;
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
-  action->type = INF_SWIM_KNOCK;
+  action->type = INF_SWIM_TCP_PROBE;
   action->peer = *inf_record_get_peer_id (peer->record);
   action->address = contact->has_address ? contact->address : addresses[0];
   g_queue_push_tail (&swim->actions, action);
@@ -223,7 +223,7 @@ try_everything (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
   probe->indirect_us = 0;
   inf_swim_count_ping (target, FALSE);
   inf_swim_greet (swim, target);
-  inf_swim_knock (swim, target);
+  inf_swim_tcp_probe (swim, target);
   ask_relays (swim, probe, target);
   remind_relays (swim, probe, target);
 }
@@ -249,13 +249,14 @@ static gboolean
 may_be_cut_off (const InfSwim *swim, const InfSwimProbe *probe)
 {
   return inf_roster_count_live (swim->roster) > 2 && !probe->has_answer
-         && probe->knock != INF_SWIM_KNOCK_REFUSED;
+         && probe->tcp_probe != INF_SWIM_TCP_PROBE_REFUSED;
 }
 
 static gboolean
 is_slow (const InfSwimProbe *probe, gint64 now_us)
 {
-  return probe->knock == INF_SWIM_KNOCK_ANSWERED && now_us - probe->started_us < SLOW_PATIENCE_US;
+  return probe->tcp_probe == INF_SWIM_TCP_PROBE_ANSWERED
+         && now_us - probe->started_us < SLOW_PATIENCE_US;
 }
 
 /* The probe's time is up. Returns whether it goes on nevertheless. */
@@ -268,9 +269,9 @@ extend (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
       probe->next_ping_us = now_us;
       probe->give_up_us = now_us + SLOW_RETRY_US;
       /* Until it is heard of: whoever stopped it may kill it. */
-      probe->knock = INF_SWIM_KNOCK_SILENT;
+      probe->tcp_probe = INF_SWIM_TCP_PROBE_SILENT;
       inf_swim_doubt (swim, target, now_us);
-      inf_swim_knock (swim, target);
+      inf_swim_tcp_probe (swim, target);
       return TRUE;
     }
   if (may_be_cut_off (swim, probe))
@@ -485,27 +486,27 @@ inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
 }
 
 /**
- * inf_swim_knocked:
+ * inf_swim_tcp_probed:
  * @swim: a core
- * @peer: whose door it was, as in the action %INF_SWIM_KNOCK
- * @knock: what came of it
+ * @peer: whose door it was, as in the action %INF_SWIM_TCP_PROBE
+ * @tcp_probe: what came of it
  * @now_us: the time
  *
  * A machine whose kernel answers where the process does not is busy or stopped, not dead; and one
  * whose kernel says that nobody listens has lost the process.
  */
 void
-inf_swim_knocked (InfSwim *swim, const InfPeerId *peer, InfSwimKnock knock, gint64 now_us)
+inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe, gint64 now_us)
 {
   guint64 hint = inf_peer_hint (peer);
   InfSwimProbe *probe = find_probe (swim, hint);
 
   swim->now_us = now_us;
-  inf_swim_relay_knocked (swim, hint, knock, now_us);
+  inf_swim_relay_tcp_probed (swim, hint, tcp_probe, now_us);
   if (!probe)
     return;
-  probe->knock = knock;
-  if (knock == INF_SWIM_KNOCK_REFUSED)
+  probe->tcp_probe = tcp_probe;
+  if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED)
     {
       gint64 enough_us = probe->started_us + N_PINGS_IF_REFUSED * probe->retry_us;
       probe->give_up_us = MIN (probe->give_up_us, MAX (enough_us, now_us));

@@ -3,9 +3,9 @@
 /* Pings for others:
  *
  *   request ──→ ping, and again every r ──── any datagram of the target's ───→ ACK
- *                │ knock at the second       a knock refused ───→ NACK with an accusation
+ *                │ TCP probe at the second   it is refused ─────→ NACK with an accusation
  *                │ relay's patience
- *                └→ NACK; with this node's own accusation, unless a knock was answered or this node
+ *                └→ NACK; with this node's own accusation, unless TCP was answered or this node
  *                   has reason to doubt itself
  *
  * The NACK tells the requester that it is not itself cut off (Lifeguard: Dadgar, Phillips, Currey,
@@ -34,7 +34,7 @@ ping (InfSwim *swim, InfSwimRelay *relay, InfPeer *target, gint64 now_us)
   inf_swim_send (swim, target, payload);
   relay->next_ping_us = now_us + inf_swim_get_retry_us (target);
   if (++relay->n_pings == 2)
-    inf_swim_knock (swim, target);
+    inf_swim_tcp_probe (swim, target);
 }
 
 /* Pings for @requester. */
@@ -121,17 +121,17 @@ inf_swim_get_relays_deadline_us (const InfSwim *swim)
   return deadline_us;
 }
 
-/* What came of a knock at @target's door. */
+/* What came of a TCP probe of @target. */
 void
-inf_swim_relay_knocked (InfSwim *swim, guint64 target, InfSwimKnock knock, gint64 now_us)
+inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe, gint64 now_us)
 {
   for (guint i = 0; i < swim->probing.relays->len; i++)
     {
       InfSwimRelay *relay = &g_array_index (swim->probing.relays, InfSwimRelay, i);
       if (relay->target != target)
         continue;
-      relay->is_slow = knock == INF_SWIM_KNOCK_ANSWERED;
-      if (knock == INF_SWIM_KNOCK_REFUSED)
+      relay->is_slow = tcp_probe == INF_SWIM_TCP_PROBE_ANSWERED;
+      if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED)
         relay->until_us = MIN (relay->until_us, MAX (now_us, relay->next_ping_us));
     }
 }

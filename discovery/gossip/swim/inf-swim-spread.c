@@ -52,10 +52,10 @@ make_brief (const InfPeer *peer)
 static void
 schedule_round (InfSwim *swim, gint64 now_us)
 {
-  gboolean is_behind = inf_rumours_count_untold (swim->rumours) > MANY_UNTOLD;
+  gboolean is_behind = inf_rumour_queue_count_untold (swim->rumours) > MANY_UNTOLD;
   gint64 period_us = is_behind ? INF_SWIM_ROUND_US / 4 : INF_SWIM_ROUND_US;
 
-  swim->spread.next_round_us = inf_rumours_count_urgent (swim->rumours) == 0
+  swim->spread.next_round_us = inf_rumour_queue_count_urgent (swim->rumours) == 0
                                    ? G_MAXINT64
                                    : MAX (now_us, swim->spread.last_round_us + period_us);
 }
@@ -63,7 +63,7 @@ schedule_round (InfSwim *swim, gint64 now_us)
 void
 inf_swim_tell (InfSwim *swim, const InfRumour *rumour, gint64 now_us)
 {
-  inf_rumours_put (swim->rumours, rumour);
+  inf_rumour_queue_put (swim->rumours, rumour);
   schedule_round (swim, now_us);
 }
 
@@ -170,8 +170,8 @@ inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
     return 0;
   GPtrArray *lists[INF_RUMOUR_N_CLASSES] = { probe->liveness, revocations, probe->records };
   guint n_items
-      = inf_rumours_take (swim->rumours, recipient->hint, inf_roster_count_live (swim->roster),
-                          INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
+      = inf_rumour_queue_take (swim->rumours, recipient->hint, inf_roster_count_live (swim->roster),
+                               INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
   if (revocations->len > 0)
     probe->revocations = g_bytes_ref (g_ptr_array_index (revocations, 0));
   inf_swim_freshen_evidence (swim, probe->liveness);
@@ -245,7 +245,7 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
   if (now_us < swim->spread.next_round_us)
     return;
   swim->spread.last_round_us = now_us;
-  if (inf_rumours_count_untold (swim->rumours) > 0)
+  if (inf_rumour_queue_count_untold (swim->rumours) > 0)
     {
       n_peers = inf_swim_choose_live (swim, 0, N_RANDOM, peers);
       n_rotation = N_ROTATION_FIRST;

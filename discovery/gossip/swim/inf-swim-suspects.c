@@ -1,6 +1,6 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Who is suspected, and why. Evidence is signed: an accusation says whose probe failed, a pulse
+/* Who is suspected, and why. Evidence is signed: an accusation says whose probe failed, a heartbeat
  * that the accused lives.
  *
  *   own probe failed ──────────→ suspect here ─── own patience, the longer one ────┐
@@ -10,10 +10,11 @@
  *                              └→ suspect everywhere: all accusations are passed on ┘
  *                                 to everybody, and from the Kth on time runs
  *
- * A datagram of the suspect's own ends it here, whatever others say that was earlier; its pulse, or
- * a record of a higher incarnation, ends it everywhere. So nobody is evicted by less than K
- * members, nor by any number of them while it objects. What was held against the dead is kept: who
- * thinks otherwise is shown it, and the dead itself, should it turn up, so that it objects. */
+ * A datagram of the suspect's own ends it here, whatever others say that was earlier; its
+ * heartbeat, or a record of a higher incarnation, ends it everywhere. So nobody is evicted by less
+ * than K members, nor by any number of them while it objects. What was held against the dead is
+ * kept: who thinks otherwise is shown it, and the dead itself, should it turn up, so that it
+ * objects. */
 
 /* How many of those who hear of a suspicion ask the suspect themselves, on average. */
 #define N_ASKERS 8
@@ -32,15 +33,15 @@
  * @swim: a core
  * @peer: a peer
  *
- * Returns: its highest known incarnation, by its record or a pulse
+ * Returns: its highest known incarnation, by its record or a heartbeat
  */
 guint32
 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
 {
-  const InfPulse *pulse = g_hash_table_lookup (swim->suspicion.pulses, &peer->hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &peer->hint);
   guint32 incarnation = inf_record_get_incarnation (peer->record);
 
-  return pulse ? MAX (pulse->incarnation, incarnation) : incarnation;
+  return heartbeat ? MAX (heartbeat->incarnation, incarnation) : incarnation;
 }
 
 static InfSuspect *
@@ -91,7 +92,7 @@ void
 inf_swim_forget_suspect (InfSwim *swim, guint64 hint)
 {
   if (g_hash_table_remove (swim->suspicion.suspects, &hint))
-    inf_rumours_drop (swim->rumours, INF_RUMOUR_LIVENESS, hint);
+    inf_rumour_queue_drop (swim->rumours, INF_RUMOUR_LIVENESS, hint);
 }
 
 static void
@@ -108,13 +109,13 @@ void
 inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list)
 {
   const InfSuspect *suspect = find_suspect (swim, hint);
-  const InfPulse *pulse = g_hash_table_lookup (swim->suspicion.pulses, &hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &hint);
 
   for (guint i = 0; suspect && i < suspect->n_accusers; i++)
     append (list,
             inf_accusation_encode (&suspect->accusations[i], swim->now_us - suspect->born_us[i]));
-  if (pulse)
-    append (list, inf_pulse_encode (pulse));
+  if (heartbeat)
+    append (list, inf_heartbeat_encode (heartbeat));
 }
 
 static gboolean
@@ -311,45 +312,45 @@ receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusat
 }
 
 static void
-receive_pulse (InfSwim *swim, const InfPulse *pulse, gint64 now_us)
+receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
 {
-  InfPeer *peer = inf_roster_find (swim->roster, pulse->subject);
+  InfPeer *peer = inf_roster_find (swim->roster, heartbeat->subject);
 
   if (!peer)
     return;
   guint32 known = peer->is_self ? swim->self.incarnation : inf_swim_get_incarnation_of (swim, peer);
-  if (pulse->incarnation <= known || peer->state == INF_PEER_LEFT
-      || !inf_evidence_prove_pulse (swim->evidence, pulse,
-                                    inf_certificate_get_subject (peer->certificate)))
+  if (heartbeat->incarnation <= known || peer->state == INF_PEER_LEFT
+      || !inf_evidence_prove_heartbeat (swim->evidence, heartbeat,
+                                        inf_certificate_get_subject (peer->certificate)))
     return;
   if (peer->is_self)
     {
       /* From a life that was forgotten with the state directory. */
-      inf_swim_outdo (swim, pulse->incarnation, now_us);
+      inf_swim_outdo (swim, heartbeat->incarnation, now_us);
       return;
     }
-  InfPulse *kept = g_memdup2 (pulse, sizeof *pulse);
-  g_hash_table_replace (swim->suspicion.pulses, &kept->subject, kept);
+  InfHeartbeat *kept = g_memdup2 (heartbeat, sizeof *heartbeat);
+  g_hash_table_replace (swim->suspicion.heartbeats, &kept->subject, kept);
   inf_swim_forget_suspect (swim, peer->hint);
   inf_swim_drop_probe (swim, peer->hint);
   if (peer->state != INF_PEER_AWAY)
     inf_swim_set_state (swim, peer, INF_PEER_ALIVE, now_us);
-  g_autoptr (GBytes) bytes = inf_pulse_encode (pulse);
+  g_autoptr (GBytes) bytes = inf_heartbeat_encode (heartbeat);
   inf_swim_tell_liveness (swim, peer->hint, 0, bytes, now_us);
 }
 
-/* Takes an accusation or a pulse. What is neither is a later version's. */
+/* Takes an accusation or a heartbeat. What is neither is a later version's. */
 void
 inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us)
 {
   InfAccusation accusation;
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
   gint64 age_us;
 
   if (inf_accusation_decode (item, &accusation, &age_us))
     receive_accusation (swim, sender, &accusation, now_us - age_us, now_us);
-  else if (inf_pulse_decode (item, &pulse))
-    receive_pulse (swim, &pulse, now_us);
+  else if (inf_heartbeat_decode (item, &heartbeat))
+    receive_heartbeat (swim, &heartbeat, now_us);
 }
 
 /* @peer's record is of a higher incarnation than what is held against it. */
@@ -357,11 +358,11 @@ void
 inf_swim_outdate_evidence (InfSwim *swim, const InfPeer *peer)
 {
   guint32 incarnation = inf_record_get_incarnation (peer->record);
-  const InfPulse *pulse = g_hash_table_lookup (swim->suspicion.pulses, &peer->hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &peer->hint);
   const InfSuspect *suspect = find_suspect (swim, peer->hint);
 
-  if (pulse && pulse->incarnation <= incarnation)
-    g_hash_table_remove (swim->suspicion.pulses, &peer->hint);
+  if (heartbeat && heartbeat->incarnation <= incarnation)
+    g_hash_table_remove (swim->suspicion.heartbeats, &peer->hint);
   if (suspect && suspect->incarnation < incarnation)
     inf_swim_forget_suspect (swim, peer->hint);
 }

@@ -293,7 +293,7 @@ inf_swim_heard_of (InfSwim *swim, const InfPeer *sender, guint64 hint, guint32 i
   const InfDigestEntry entry = { .hint = hint, .incarnation = incarnation, .sequence = sequence };
 
   if (!peer || compare_versions (&entry, peer) > 0)
-    inf_wants_add (swim->sync.wants, hint, sender->hint, now_us);
+    inf_want_list_add (swim->sync.wants, hint, sender->hint, now_us);
 }
 
 static void
@@ -315,7 +315,7 @@ stop_bulk (InfSwim *swim)
 static guint
 take (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
-  guint n_before = inf_wants_get_size (swim->sync.wants);
+  guint n_before = inf_want_list_get_size (swim->sync.wants);
 
   for (guint i = 0; i < digest->entries->len; i++)
     {
@@ -324,7 +324,7 @@ take (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_
       if (!is_gone || inf_roster_find (swim->roster, entry->hint))
         inf_swim_heard_of (swim, sender, entry->hint, entry->incarnation, entry->sequence, now_us);
     }
-  return inf_wants_get_size (swim->sync.wants) - n_before;
+  return inf_want_list_get_size (swim->sync.wants) - n_before;
 }
 
 /* Where both know one version of a peer and only one takes it for dead, the other is shown what
@@ -366,7 +366,7 @@ ask (InfSwim *swim, gint64 now_us)
   g_autoptr (GArray) hints = g_array_new (FALSE, FALSE, sizeof (guint64));
   guint64 source;
 
-  while (inf_wants_take (swim->sync.wants, now_us, HINTS_PER_WANT, &source, hints))
+  while (inf_want_list_take (swim->sync.wants, now_us, HINTS_PER_WANT, &source, hints))
     {
       const InfPeer *recipient = inf_roster_find (swim->roster, source);
       g_auto (InfWant) want = { 0 };
@@ -390,7 +390,7 @@ inf_swim_pump_wants (InfSwim *swim, gint64 now_us)
 {
   ask (swim, now_us);
   if (swim->sync.bulk_partner != 0 && swim->sync.bulk_us == G_MAXINT64
-      && inf_wants_get_size (swim->sync.wants) <= NEARLY_NONE)
+      && inf_want_list_get_size (swim->sync.wants) <= NEARLY_NONE)
     swim->sync.bulk_us = MAX (now_us, swim->sync.synced_us + BULK_GAP_US);
 }
 
@@ -415,7 +415,7 @@ inf_swim_tick_sync (InfSwim *swim, gint64 now_us)
     sync_if_still_needed (swim, now_us);
   if (now_us >= swim->sync.bulk_us)
     continue_bulk (swim, now_us);
-  if (now_us >= inf_wants_get_deadline_us (swim->sync.wants))
+  if (now_us >= inf_want_list_get_deadline_us (swim->sync.wants))
     inf_swim_pump_wants (swim, now_us);
 }
 
@@ -423,5 +423,5 @@ gint64
 inf_swim_get_sync_deadline_us (const InfSwim *swim)
 {
   return MIN (MIN (swim->sync.due_us, swim->sync.bulk_us),
-              inf_wants_get_deadline_us (swim->sync.wants));
+              inf_want_list_get_deadline_us (swim->sync.wants));
 }

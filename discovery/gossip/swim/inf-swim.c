@@ -10,7 +10,7 @@
  *   inf-swim.c            the core's outside: what comes in, what goes out, the next deadline
  *   inf-swim-probes.c     whom this node pings, and how long it waits
  *   inf-swim-relays.c     pings for others
- *   inf-swim-suspects.c   accusations, pulses, deaths
+ *   inf-swim-suspects.c   accusations, heartbeats, deaths
  *   inf-swim-defence.c    this node's word that it lives, is back, or will be away
  *   inf-swim-peers.c      what becomes of a peer (its states are drawn there)
  *   inf-swim-self.c       this node's own record
@@ -92,8 +92,8 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   g_queue_init (&swim->actions);
   swim->evidence = inf_evidence_new (inf_membership_get_grid (membership));
   swim->roster = inf_roster_new ();
-  swim->rumours = inf_rumours_new ();
-  swim->sync.wants = inf_wants_new ();
+  swim->rumours = inf_rumour_queue_new ();
+  swim->sync.wants = inf_want_list_new ();
   swim->self.hint = inf_peer_hint (inf_keypair_get_peer_id (keypair));
   swim->self.capacity = inf_peer_info_new ();
   swim->self.port = port;
@@ -107,7 +107,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
       = inf_swim_make_schedule_secret (inf_membership_get_grid (membership));
   swim->probing.next_us = now_us + inf_swim_jitter (swim, timing->probe_period_us);
   swim->suspicion.suspects = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
-  swim->suspicion.pulses = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
+  swim->suspicion.heartbeats = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
   swim->suspicion.next_death_us = G_MAXINT64;
   swim->defence.objected_us = now_us - INF_SWIM_SECOND_US * 60;
   swim->bootstrap.next_multicast_us = now_us;
@@ -133,13 +133,13 @@ inf_swim_free (InfSwim *swim)
   inf_membership_unref (swim->membership);
   inf_roster_free (swim->roster);
   inf_evidence_unref (swim->evidence);
-  inf_rumours_free (swim->rumours);
-  inf_wants_free (swim->sync.wants);
+  inf_rumour_queue_free (swim->rumours);
+  inf_want_list_free (swim->sync.wants);
   inf_peer_info_unref (swim->self.capacity);
   inf_peer_info_unref (swim->self.published);
   g_clear_pointer (&swim->neighbours, g_array_unref);
   g_hash_table_unref (swim->suspicion.suspects);
-  g_hash_table_unref (swim->suspicion.pulses);
+  g_hash_table_unref (swim->suspicion.heartbeats);
   g_array_unref (swim->probing.probes);
   g_array_unref (swim->probing.relays);
   inf_swim_clear_seeds (swim);

@@ -21,8 +21,8 @@ G_BEGIN_DECLS
  * @INF_SWIM_DEAD: @peer was declared dead
  * @INF_SWIM_LEFT: @peer said goodbye or was removed; in the second case it is unknown now
  * @INF_SWIM_INCARNATION: this node's incarnation grew: write it down
- * @INF_SWIM_KNOCK: open a TCP connection to @address, where @peer's process should listen, close it
- *   again, and tell inf_swim_knocked() what came of it
+ * @INF_SWIM_TCP_PROBE: open a TCP connection to @address, where @peer's process should listen,
+ * close it again, and tell inf_swim_tcp_probed() what came of it
  * @INF_SWIM_REVOCATIONS: the membership has a newer list of revocations: write it down
  * @INF_SWIM_MESSAGE: @peer says @payload, which is not the core's own
  */
@@ -37,7 +37,7 @@ typedef enum
   INF_SWIM_LEFT,
   INF_SWIM_INCARNATION,
   INF_SWIM_REVOCATIONS,
-  INF_SWIM_KNOCK,
+  INF_SWIM_TCP_PROBE,
   INF_SWIM_MESSAGE,
 } InfSwimActionType;
 
@@ -60,17 +60,18 @@ typedef struct
 void inf_swim_action_free (InfSwimAction *action);
 
 /**
- * InfSwimKnock:
- * @INF_SWIM_KNOCK_ANSWERED: the connection was made: the kernel is up and a process holds the port
- * @INF_SWIM_KNOCK_REFUSED: the kernel is up and no process listens
- * @INF_SWIM_KNOCK_SILENT: nothing came back
+ * InfSwimTcpProbe:
+ * @INF_SWIM_TCP_PROBE_ANSWERED: the connection was made: the kernel is up and a process holds the
+ * port
+ * @INF_SWIM_TCP_PROBE_REFUSED: the kernel is up and no process listens
+ * @INF_SWIM_TCP_PROBE_SILENT: nothing came back
  */
 typedef enum
 {
-  INF_SWIM_KNOCK_ANSWERED,
-  INF_SWIM_KNOCK_REFUSED,
-  INF_SWIM_KNOCK_SILENT,
-} InfSwimKnock;
+  INF_SWIM_TCP_PROBE_ANSWERED,
+  INF_SWIM_TCP_PROBE_REFUSED,
+  INF_SWIM_TCP_PROBE_SILENT,
+} InfSwimTcpProbe;
 
 /**
  * InfSwimTiming:
@@ -123,7 +124,8 @@ void inf_swim_set_calendar (InfSwim *swim, gint64 now_unix_us, gint64 now_us);
 void inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us);
 void inf_swim_revocations_changed (InfSwim *swim, gint64 now_us);
 void inf_swim_leave (InfSwim *swim, gint64 now_us);
-void inf_swim_knocked (InfSwim *swim, const InfPeerId *peer, InfSwimKnock knock, gint64 now_us);
+void inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe,
+                          gint64 now_us);
 void inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us);
 void inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us);
 void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us);

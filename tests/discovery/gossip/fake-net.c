@@ -11,7 +11,7 @@ typedef struct
   guint to;
   guint sender;
   InfAddress from;
-  GBytes *datagram; /* NULL: a knock's outcome, for @to, at @from's door */
+  GBytes *datagram; /* NULL: a TCP probe's outcome, for @to, at @from's port */
 } Flight;
 
 static void
@@ -169,7 +169,7 @@ take_off (FakeNet *net, guint from, guint to, GBytes *datagram)
 }
 
 static void
-knock (FakeNet *net, guint from, const InfSwimAction *action)
+tcp_probe (FakeNet *net, guint from, const InfSwimAction *action)
 {
   for (guint to = 0; to < net->n_nodes; to++)
     {
@@ -183,13 +183,13 @@ knock (FakeNet *net, guint from, const InfSwimAction *action)
     }
 }
 
-static InfSwimKnock
+static InfSwimTcpProbe
 find_outcome (const FakeNet *net, guint from, guint to)
 {
   if (net->loss_percent == 100 || net->nodes[to].is_unplugged || !is_heard (net, from, to)
       || !is_heard (net, to, from))
-    return INF_SWIM_KNOCK_SILENT;
-  return net->nodes[to].core ? INF_SWIM_KNOCK_ANSWERED : INF_SWIM_KNOCK_REFUSED;
+    return INF_SWIM_TCP_PROBE_SILENT;
+  return net->nodes[to].core ? INF_SWIM_TCP_PROBE_ANSWERED : INF_SWIM_TCP_PROBE_REFUSED;
 }
 
 static void
@@ -227,8 +227,8 @@ fake_net_collect (FakeNet *net, guint number)
         node->incarnation = inf_swim_get_incarnation (fake_net_swim (net, number));
       if (action->payload)
         send_action (net, number, action);
-      else if (action->type == INF_SWIM_KNOCK)
-        knock (net, number, action);
+      else if (action->type == INF_SWIM_TCP_PROBE)
+        tcp_probe (net, number, action);
     }
 }
 
@@ -242,8 +242,8 @@ land (FakeNet *net, const Flight *flight)
   if (!flight->datagram)
     {
       const InfKeypair *door = inf_membership_get_keypair (net->nodes[flight->sender].membership);
-      inf_swim_knocked (fake_net_swim (net, flight->to), inf_keypair_get_peer_id (door),
-                        find_outcome (net, flight->to, flight->sender), net->now_us);
+      inf_swim_tcp_probed (fake_net_swim (net, flight->to), inf_keypair_get_peer_id (door),
+                           find_outcome (net, flight->to, flight->sender), net->now_us);
       fake_net_collect (net, flight->to);
       return TRUE;
     }

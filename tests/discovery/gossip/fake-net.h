@@ -15,15 +15,15 @@ typedef struct
   guint32 incarnation; /* as a driver would have written it down */
   gint64 stalled_until_us;
   guint island;          /* datagrams stay on the island that they are sent on */
-  gboolean is_unplugged; /* its machine answers no knock */
+  gboolean is_unplugged; /* its machine answers no TCP probe */
   guint n_sent;
   guint64 sent_bytes;
   guint n_joined, n_dead, n_left; /* events it told of */
 } FakeNode;
 
 /* A LAN in virtual time: every node hears multicasts; datagrams take 100 to 1100 µs and may be
- * lost. Knocks are answered by whatever process runs, be it stalled, and refused by the machine of
- * one that was killed. One seed gives one course of events. */
+ * lost. TCP probes are answered by whatever process runs, be it stalled, and refused by the machine
+ * of one that was killed. One seed gives one course of events. */
 typedef struct
 {
   gint64 now_us;

@@ -111,24 +111,25 @@ test_what_nobody_uses_is_given_up (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (inf_evidence_count_verified (fixture->evidence), ==, n_before + 1);
 }
 
-/* Neither a pulse for another's, nor an accusation of another's, nor either under another key. */
+/* Neither a heartbeat for another's, nor an accusation of another's, nor either under another key.
+ */
 static void
 test_true_words_are_verified_once (Fixture *fixture, gconstpointer data)
 {
   InfGrid *grid = inf_membership_get_grid (fixture->peers->founder);
   const InfPublicKey *key = inf_keypair_get_public_key (fixture->peers->keypairs[0]);
   const InfPublicKey *other = inf_keypair_get_public_key (fixture->peers->keypairs[1]);
-  InfPulse pulse;
+  InfHeartbeat heartbeat;
   InfAccusation accusation;
 
   inf_evidence_remember_words (fixture->evidence, 1);
-  inf_pulse_make (fixture->peers->keypairs[0], grid, 5, &pulse);
-  g_assert_true (inf_evidence_prove_pulse (fixture->evidence, &pulse, key));
-  g_assert_true (inf_evidence_prove_pulse (fixture->evidence, &pulse, key));
+  inf_heartbeat_make (fixture->peers->keypairs[0], grid, 5, &heartbeat);
+  g_assert_true (inf_evidence_prove_heartbeat (fixture->evidence, &heartbeat, key));
+  g_assert_true (inf_evidence_prove_heartbeat (fixture->evidence, &heartbeat, key));
   g_assert_cmpuint (inf_evidence_count_verified (fixture->evidence), ==, 1);
-  g_assert_false (inf_evidence_prove_pulse (fixture->evidence, &pulse, other));
-  pulse.incarnation++;
-  g_assert_false (inf_evidence_prove_pulse (fixture->evidence, &pulse, key));
+  g_assert_false (inf_evidence_prove_heartbeat (fixture->evidence, &heartbeat, other));
+  heartbeat.incarnation++;
+  g_assert_false (inf_evidence_prove_heartbeat (fixture->evidence, &heartbeat, key));
 
   inf_accusation_make (fixture->peers->keypairs[0], grid, 77, 5, &accusation);
   guint n_before = inf_evidence_count_verified (fixture->evidence);

@@ -26,7 +26,7 @@ typedef struct
   guint n_pings[N_PEERS];
   gint64 pinged_us[N_PEERS][2]; /* the last two */
   guint n_requests[N_PEERS];    /* by whom they were for */
-  guint n_knocks[N_PEERS];
+  guint n_tcp_probes[N_PEERS];
   guint n_acks, n_nacks, n_testimonies;
 } Scene;
 
@@ -169,8 +169,8 @@ collect (Scene *scene)
 
   while ((action = inf_swim_next_action (scene->swim)))
     {
-      if (action->type == INF_SWIM_KNOCK)
-        scene->n_knocks[number_of (scene, inf_peer_hint (&action->peer))]++;
+      if (action->type == INF_SWIM_TCP_PROBE)
+        scene->n_tcp_probes[number_of (scene, inf_peer_hint (&action->peer))]++;
       else if (action->type == INF_SWIM_SEND)
         take_probe (scene, number_of (scene, inf_peer_hint (&action->peer)), action->payload);
       inf_swim_action_free (action);
@@ -208,10 +208,10 @@ run_until_pinged (Scene *scene, guint number)
 }
 
 static void
-knock (Scene *scene, guint number, InfSwimKnock outcome)
+tcp_probe (Scene *scene, guint number, InfSwimTcpProbe outcome)
 {
-  inf_swim_knocked (scene->swim, inf_record_get_peer_id (scene->peers->records[number]), outcome,
-                    scene->now_us);
+  inf_swim_tcp_probed (scene->swim, inf_record_get_peer_id (scene->peers->records[number]), outcome,
+                       scene->now_us);
   collect (scene);
 }
 
@@ -298,7 +298,7 @@ test_silence_is_looked_into (void)
   run (scene, SECOND_US / 2);
   g_assert_cmpuint (scene->n_pings[3], >=, 3);
   g_assert_cmpuint (scene->n_requests[3], ==, 3);
-  g_assert_cmpuint (scene->n_knocks[3], ==, 1);
+  g_assert_cmpuint (scene->n_tcp_probes[3], ==, 1);
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_ALIVE);
   run (scene, 2 * SECOND_US);
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_SUSPECT);
@@ -348,7 +348,7 @@ test_cut_off_node_accuses_late (void)
 }
 
 static void
-test_answered_knock_buys_time (void)
+test_answered_tcp_probe_buys_time (void)
 {
   Scene *scene = scene_new ();
 
@@ -357,22 +357,22 @@ test_answered_knock_buys_time (void)
   for (guint i = 0; i < 12; i++)
     {
       run (scene, SECOND_US);
-      knock (scene, 3, INF_SWIM_KNOCK_ANSWERED);
+      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_ANSWERED);
     }
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_SUSPECT);
-  g_assert_cmpuint (scene->n_knocks[3], >, 5);
+  g_assert_cmpuint (scene->n_tcp_probes[3], >, 5);
   /* For a while. */
   for (guint i = 0; i < 15; i++)
     {
       run (scene, SECOND_US);
-      knock (scene, 3, INF_SWIM_KNOCK_ANSWERED);
+      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_ANSWERED);
     }
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_DEAD);
   scene_free (scene);
 }
 
 static void
-test_refused_knock_is_enough_after_some_pings (void)
+test_refused_tcp_probe_is_enough_after_some_pings (void)
 {
   Scene *scene = scene_new ();
 
@@ -380,7 +380,7 @@ test_refused_knock_is_enough_after_some_pings (void)
   scene->is_silent[3] = TRUE;
   run_until_pinged (scene, 3);
   run (scene, SECOND_US / 4);
-  knock (scene, 3, INF_SWIM_KNOCK_REFUSED);
+  tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_REFUSED);
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_ALIVE);
   run (scene, SECOND_US / 4);
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_SUSPECT);
@@ -436,8 +436,8 @@ test_relay_does_not_testify_against_the_slow (void)
   scene->is_silent[2] = TRUE;
   ask_to_relay (scene, 1, 2);
   run (scene, SECOND_US / 2);
-  g_assert_cmpuint (scene->n_knocks[2], >=, 1);
-  knock (scene, 2, INF_SWIM_KNOCK_ANSWERED);
+  g_assert_cmpuint (scene->n_tcp_probes[2], >=, 1);
+  tcp_probe (scene, 2, INF_SWIM_TCP_PROBE_ANSWERED);
   run (scene, SECOND_US);
   g_assert_cmpuint (scene->n_nacks, ==, 1);
   g_assert_cmpuint (scene->n_testimonies, ==, 0);
@@ -474,8 +474,9 @@ main (int argc, char **argv)
   ADD ("silence-is-looked-into", test_silence_is_looked_into);
   ADD ("retries-follow-round-trip-times", test_retries_follow_round_trip_times);
   ADD ("cut-off-node-accuses-late", test_cut_off_node_accuses_late);
-  ADD ("answered-knock-buys-time", test_answered_knock_buys_time);
-  ADD ("refused-knock-is-enough-after-some-pings", test_refused_knock_is_enough_after_some_pings);
+  ADD ("answered-tcp-probe-buys-time", test_answered_tcp_probe_buys_time);
+  ADD ("refused-tcp-probe-is-enough-after-some-pings",
+       test_refused_tcp_probe_is_enough_after_some_pings);
   ADD ("relay-passes-on-an-answer", test_relay_passes_on_an_answer);
   ADD ("relay-testifies-to-silence", test_relay_testifies_to_silence);
   ADD ("relay-does-not-testify-against-the-slow", test_relay_does_not_testify_against_the_slow);

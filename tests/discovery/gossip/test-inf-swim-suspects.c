@@ -187,7 +187,7 @@ test_slow_node_is_only_suspected (void)
 }
 
 static void
-test_refused_knock_shortens_a_death (void)
+test_refused_tcp_probe_shortens_a_death (void)
 {
   gint64 killed_us = 0, unplugged_us = 0;
 
@@ -352,7 +352,7 @@ main (int argc, char **argv)
        test_enough_accusers_are_believed_about_the_dead);
   ADD ("isolated-node-accuses-nobody-early", test_isolated_node_accuses_nobody_early);
   ADD ("slow-node-is-only-suspected", test_slow_node_is_only_suspected);
-  ADD ("refused-knock-shortens-a-death", test_refused_knock_shortens_a_death);
+  ADD ("refused-tcp-probe-shortens-a-death", test_refused_tcp_probe_shortens_a_death);
   ADD ("resume-neither-accuses-nor-restarts", test_resume_neither_accuses_nor_restarts);
   ADD ("away-is-not-dead-until-it-should-be-back", test_away_is_not_dead_until_it_should_be_back);
   ADD ("back-from-away", test_back_from_away);

@@ -140,7 +140,7 @@ is_suspected_somewhere (FakeNet *net, gpointer data)
   return FALSE;
 }
 
-/* Longer than a probe waits, shorter than a suspicion lasts; and nothing answers a knock. */
+/* Longer than a probe waits, shorter than a suspicion lasts; and nothing answers a TCP probe. */
 static void
 stall_machine (FakeNet *net, guint node, gint64 for_us)
 {

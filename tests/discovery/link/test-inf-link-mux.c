@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "discovery/link/inf-link-mux.h"
+#include "discovery/link/mux/inf-link-mux.h"
 
 #include <string.h>
 

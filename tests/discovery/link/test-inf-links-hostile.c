@@ -1,8 +1,8 @@
 #include "common/inf-error.h"
-#include "discovery/link/inf-link-frame.h"
+#include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/link/inf-links-private.h"
-#include "discovery/link/inf-ssh-channel.h"
-#include "discovery/link/inf-ssh-key.h"
+#include "discovery/link/session/inf-ssh-channel.h"
+#include "discovery/link/session/inf-ssh-key.h"
 #include "tests/discovery/link/link-fixture.h"
 
 #include <arpa/inet.h>

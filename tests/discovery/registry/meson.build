@@ -3,7 +3,7 @@ foreach name : [
   'inf-registry-grid',
   'inf-resource-table',
   'inf-search',
-  'inf-supernodes',
+  'inf-election',
 ]
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: registry_dep),

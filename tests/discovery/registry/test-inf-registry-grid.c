@@ -1,7 +1,7 @@
 #include "discovery/registry/inf-registrar.h"
 #include "discovery/registry/inf-registration.h"
 #include "discovery/registry/inf-search.h"
-#include "discovery/registry/inf-supernodes.h"
+#include "discovery/registry/inf-election.h"
 
 /* A whole grid of the cores, with a network that delays and loses, and a clock of its own. What
  * gossip does is given: everybody sees who is there, and notices 3 s late who is not. */
@@ -19,7 +19,7 @@ typedef struct
 {
   InfPeerInfo *info;
   InfResourceTable *table;
-  InfSupernodes *supernodes;
+  InfElection *supernodes;
   InfRegistrar *registrar;
   InfRegistration *registration;
   gboolean is_alive;
@@ -81,7 +81,7 @@ start (void)
       node->info->session = 1000 + i;
       node->info->supernode = INF_SUPERNODE_READY;
       node->table = inf_resource_table_new ();
-      node->supernodes = inf_supernodes_new (&node->info->id);
+      node->supernodes = inf_election_new (&node->info->id);
       node->registrar = inf_registrar_new (node->table);
       node->registration = inf_registration_new (node->table, &node->info->id);
       for (guint j = 0; j < N_SHARED; j++)
@@ -110,7 +110,7 @@ stop (World *world)
       Node *node = &world->nodes[i];
       inf_registration_free (node->registration);
       inf_registrar_free (node->registrar);
-      inf_supernodes_free (node->supernodes);
+      inf_election_free (node->supernodes);
       inf_resource_table_free (node->table);
       inf_peer_info_unref (node->info);
     }
@@ -132,11 +132,11 @@ see (World *world, guint viewer, guint other)
     {
       g_autoptr (InfPeerInfo) info = inf_peer_info_copy (world->nodes[other].info);
       info->rtt_us = 300 + 1000 * (guint)ABS ((int)viewer - (int)other);
-      inf_supernodes_note (node->supernodes, info);
+      inf_election_note (node->supernodes, info);
     }
   else if (world->now_us >= world->changed_us + NOTICE_US)
     {
-      inf_supernodes_forget (node->supernodes, id);
+      inf_election_forget (node->supernodes, id);
       inf_registrar_forget (node->registrar, id);
     }
 }
@@ -149,11 +149,11 @@ review (World *world, guint number)
   for (guint i = 0; i < N_NODES; i++)
     see (world, number, i);
   node->info->supernode
-      = inf_supernodes_decide (node->supernodes, INF_SUPERNODE_WISH_AUTO, world->now_us);
+      = inf_election_decide (node->supernodes, INF_SUPERNODE_WISH_AUTO, world->now_us);
   inf_registrar_forget_unheard (node->registrar, world->now_us - INF_REGISTRAR_PATIENCE_US);
   inf_registration_set_supernode (
       node->registration,
-      is_supernode (node) ? NULL : inf_supernodes_choose (node->supernodes, world->now_us),
+      is_supernode (node) ? NULL : inf_election_choose (node->supernodes, world->now_us),
       world->now_us);
 }
 
@@ -206,7 +206,7 @@ take_reply (World *world, const Message *message)
   const InfPeerId *from = &world->nodes[message->from].info->id;
 
   if (!inf_registration_take_reply (node->registration, from, message->n_registered, world->now_us))
-    inf_supernodes_shun (node->supernodes, from, world->now_us);
+    inf_election_shun (node->supernodes, from, world->now_us);
 }
 
 static void
@@ -316,7 +316,7 @@ finds (World *world, guint from, guint owner)
 
   for (guint is_one = 0; is_one < 2; is_one++)
     {
-      g_autoptr (GPtrArray) peers = inf_supernodes_list (world->nodes[from].supernodes, is_one);
+      g_autoptr (GPtrArray) peers = inf_election_list (world->nodes[from].supernodes, is_one);
       for (guint i = 0; i < peers->len; i++)
         inf_search_add_peer (search, &((const InfPeerInfo *)peers->pdata[i])->id, is_one, TRUE);
     }

@@ -1,4 +1,4 @@
-#include "grid/submit/inf-plan.h"
+#include "grid/submit/plan/inf-plan.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "grid/submit/inf-schedule.h"
+#include "grid/submit/plan/inf-schedule.h"
 
 #define MINUTE G_TIME_SPAN_MINUTE
 #define GIB ((guint64)1 << 30)

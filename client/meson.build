@@ -1,0 +1,8 @@
+node_client_deps = [common_dep, dbus_dep, gio_dep]
+node_client_lib = static_library('inf-node-client',
+  'inf-client.c',
+  'inf-keyed-list.c',
+  'inf-service.c',
+  dependencies: node_client_deps)
+
+node_client_dep = declare_dependency(link_with: node_client_lib, dependencies: node_client_deps)

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "common/inf-copy.h"
+
+#include <gio/gio.h>
+
+G_BEGIN_DECLS
+
+#define INF_TYPE_COPY_TRACKER (inf_copy_tracker_get_type ())
+G_DECLARE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, INF, COPY_TRACKER, GObject)
+
+/**
+ * InfCopyTracker:
+ *
+ * What is being copied for clients, in threads. Each is known by its client and by what that client
+ * calls it.
+ *
+ * Signals:
+ * `progress` (gpointer client, const char *id, guint64 done_bytes, guint64 total_bytes)
+ */
+
+InfCopyTracker *inf_copy_tracker_new (void);
+
+InfCopy *inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id,
+                                 GError **error);
+void inf_copy_tracker_end (InfCopyTracker *copies, InfCopy *copy);
+gboolean inf_copy_tracker_cancel (InfCopyTracker *copies, gpointer client, const char *id,
+                                  GError **error);
+
+void inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback callback,
+                                  gpointer user_data);
+gboolean inf_copy_tracker_stop_finish (InfCopyTracker *copies, GAsyncResult *result,
+                                       GError **error);
+
+G_END_DECLS

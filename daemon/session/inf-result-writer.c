@@ -1,0 +1,554 @@
+#include "daemon/session/inf-result-writer.h"
+
+#include "common/inf-error.h"
+#include "discovery/files/inf-store-pins.h"
+
+#include <gio/gunixinputstream.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Makes a job's result of what its hosts brought home: that is written down in the store of jobs as
+ * it arrives, and put into the result in the order of the hosts once nothing else is to be done for
+ * the job, for rank 0's host comes first. A node that is killed meanwhile goes on from there. */
+struct _InfResultWriter
+{
+  InfResults *results;
+  InfStore *store;
+  InfJobStore *job_store;
+  InfDht *table; /* NULL while the node is not connected */
+  /* a job's id text → InfStorePins: what results that are still to be written need */
+  GHashTable *pins;
+};
+
+static void
+pin (InfResultWriter *self, const char *job_id, const InfFileList *outputs)
+{
+  InfStorePins *pins = g_hash_table_lookup (self->pins, job_id);
+
+  if (!pins)
+    {
+      pins = inf_store_pins_new (self->store);
+      g_hash_table_insert (self->pins, g_strdup (job_id), pins);
+    }
+  for (guint i = 0; i < outputs->files->len; i++)
+    {
+      const InfListedFile *file = outputs->files->pdata[i];
+      InfObjectId id;
+
+      if (file->kind != INF_LISTED_FILE)
+        continue;
+      memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
+      inf_store_pins_add (pins, &id);
+    }
+}
+
+static void
+pin_earlier (InfResultWriter *self, const InfJobPart *part)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, &error);
+
+  if (outputs)
+    pin (self, part->job_id, outputs);
+  else
+    g_warning ("what a host brought home for job %s: %s", part->job_id, error->message);
+}
+
+/**
+ * inf_result_writer_new:
+ * @results: (transfer none): where results go
+ * @store: (transfer none): where outputs come from; not swept yet, as an earlier run of the node
+ *   may have left some that are still to be put into results
+ * @job_store: (transfer none): remembers them
+ *
+ * Returns: (transfer full): the join of jobs and results
+ */
+InfResultWriter *
+inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_store)
+{
+  InfResultWriter *writer = g_rc_box_new0 (InfResultWriter);
+  g_autoptr (GError) error = NULL;
+
+  writer->results = inf_results_ref (results);
+  writer->store = inf_store_ref (store);
+  writer->job_store = inf_job_store_ref (job_store);
+  writer->pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                        (GDestroyNotify)inf_store_pins_free);
+  g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
+  if (!parts)
+    g_warning ("what hosts brought home can't be read: %s", error->message);
+  for (guint i = 0; parts && i < parts->len; i++)
+    pin_earlier (writer, parts->pdata[i]);
+  return writer;
+}
+
+/* What results still need is there when this node is started again. */
+static void
+clear (gpointer data)
+{
+  InfResultWriter *writer = data;
+  GHashTableIter iter;
+  gpointer job_id, pins;
+
+  g_hash_table_iter_init (&iter, writer->pins);
+  while (g_hash_table_iter_next (&iter, &job_id, &pins))
+    {
+      g_hash_table_iter_steal (&iter);
+      inf_store_pins_leave (pins);
+      g_free (job_id);
+    }
+  g_hash_table_unref (writer->pins);
+  inf_results_unref (writer->results);
+  inf_store_unref (writer->store);
+  inf_job_store_unref (writer->job_store);
+}
+
+void
+inf_result_writer_free (InfResultWriter *writer)
+{
+  if (writer)
+    g_rc_box_release_full (writer, clear);
+}
+
+/* Of the last attempt: a host may have brought something home in an earlier one. */
+static GPtrArray *
+list_parts (InfResultWriter *self, InfJob *job, GError **error)
+{
+  GPtrArray *parts = inf_job_store_list_parts (self->job_store, inf_job_get_id_text (job), error);
+
+  for (guint i = 0; parts && i < parts->len;)
+    if (((InfJobPart *)parts->pdata[i])->round != inf_job_get_round (job))
+      g_ptr_array_remove_index (parts, i);
+    else
+      i++;
+  return parts;
+}
+
+static const InfJobPart *
+part_of (GPtrArray *parts, const InfPeerId *host)
+{
+  for (guint i = 0; i < parts->len; i++)
+    if (inf_peer_id_equal (&((InfJobPart *)parts->pdata[i])->host, host))
+      return parts->pdata[i];
+  return NULL;
+}
+
+static gboolean
+has (InfJob *job, const InfJobHost *host, gpointer writer)
+{
+  InfResultWriter *self = writer;
+
+  if (!g_hash_table_contains (self->pins, inf_job_get_id_text (job)))
+    return FALSE;
+  g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
+  return parts && part_of (parts, &host->peer_id);
+}
+
+static gboolean
+take (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement, gpointer writer,
+      GError **error)
+{
+  InfResultWriter *self = writer;
+  g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
+  const InfJobPart part = { .job_id = (char *)inf_job_get_id_text (job),
+                            .host = host->peer_id,
+                            .round = inf_job_get_round (job),
+                            .outputs = encoded,
+                            .statement = statement };
+
+  if (!inf_job_store_put_part (self->job_store, &part, error))
+    return FALSE;
+  pin (self, part.job_id, outputs);
+  return TRUE;
+}
+
+static InfManifest *
+describe (InfJob *job)
+{
+  InfManifest *manifest = inf_manifest_new ();
+  InfJobSpec *spec = inf_job_get_spec (job);
+  InfJobState state = inf_job_get_end_state (job);
+
+  manifest->job_id = g_strdup (inf_job_get_id_text (job));
+  manifest->job_name = g_strdup (inf_job_get_name (job));
+  manifest->state = g_strdup (inf_job_state_to_text (state));
+  manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (inf_job_get_reason (job));
+  manifest->summary = g_strdup (inf_job_get_summary (job));
+  manifest->program = g_strdup (spec->program);
+  if (inf_job_object_is_known (&spec->object))
+    manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
+  g_strfreev (manifest->args);
+  manifest->args = g_strdupv (spec->args);
+  manifest->nodes = inf_job_get_hosts (job)->len;
+  manifest->slots = spec->slots;
+  manifest->submitted_unix_us = inf_job_get_submitted_unix_us (job);
+  manifest->started_unix_us = inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us;
+  manifest->ended_unix_us = inf_job_get_ended_unix_us (job);
+  manifest->spent_ucredits = inf_job_get_spent_ucredits (job);
+  return manifest;
+}
+
+/* A result on its way to the disk: everything that a thread of its own needs for that. */
+typedef struct
+{
+  InfResults *results;
+  InfStore *store;
+  InfManifest *manifest;
+  GPtrArray *parts;   /* of InfJobPart, of the last attempt */
+  GPtrArray *earlier; /* the same of those before; their hosts come last in the manifest */
+  GHashTable *rounds; /* a path → the latest round that left something there */
+  char *log;          /* what the program printed; NULL when it never ran */
+  char *to;           /* where the outputs are to be copied to; NULL for nowhere */
+  gboolean replaces;
+  GError *to_error;   /* why they are not there; NULL when they are */
+  char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
+  GHashTable *values; /* key → GBytes: what is read of them */
+} Writing;
+
+static void
+writing_free (gpointer data)
+{
+  Writing *writing = data;
+
+  inf_manifest_free (writing->manifest);
+  g_ptr_array_unref (writing->parts);
+  g_ptr_array_unref (writing->earlier);
+  g_hash_table_unref (writing->rounds);
+  inf_store_unref (writing->store);
+  inf_results_unref (writing->results);
+  g_free (writing->log);
+  g_free (writing->to);
+  g_strfreev (writing->puts);
+  g_hash_table_unref (writing->values);
+  g_clear_error (&writing->to_error);
+  g_free (writing);
+}
+
+static gboolean
+add_output (Writing *writing, const InfManifestHost *host, const InfListedFile *file,
+            GError **error)
+{
+  InfObjectId id;
+  guint64 size;
+  int fd = -1;
+
+  memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
+  if (file->kind == INF_LISTED_FILE
+      && (fd = inf_store_open_object (writing->store, &id, &size, error)) < 0)
+    {
+      g_prefix_error (error, "%s: ", file->path);
+      return FALSE;
+    }
+  gboolean added = inf_results_add (writing->results, writing->manifest->job_name,
+                                    writing->manifest, host, file, fd, error);
+  if (fd >= 0)
+    close (fd);
+  return added;
+}
+
+static gboolean
+add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part, GError **error)
+{
+  InfManifest *manifest = writing->manifest;
+  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+
+  if (!outputs)
+    return FALSE;
+  for (guint i = 0; i < outputs->missing->len; i++)
+    {
+      const InfMissingFile *file = outputs->missing->pdata[i];
+      inf_manifest_add_missing (manifest, file->path, &host->peer_id,
+                                inf_missing_reason_to_text (file->reason));
+    }
+  manifest->n_missing += outputs->n_missing - outputs->missing->len;
+  for (guint i = 0; i < outputs->files->len; i++)
+    {
+      const InfListedFile *file = outputs->files->pdata[i];
+
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
+        continue;
+      g_hash_table_insert (writing->rounds, g_strdup (file->path), GUINT_TO_POINTER (part->round));
+      if (manifest->outputs->len >= INF_MANIFEST_MAX_OUTPUTS)
+        inf_manifest_add_missing (manifest, file->path, &host->peer_id,
+                                  inf_missing_reason_to_text (INF_MISSING_MANY));
+      else if (!add_output (writing, host, file, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/* Whether a node that was killed just after it had written the result did so */
+static gboolean
+is_written (Writing *writing)
+{
+  g_autoptr (InfManifest) found
+      = inf_results_load (writing->results, writing->manifest->job_name, NULL);
+
+  if (!found || !g_str_equal (found->job_id, writing->manifest->job_id))
+    return FALSE;
+  writing->manifest->n_missing = found->n_missing;
+  return TRUE;
+}
+
+static gboolean
+fill_result (Writing *writing, GError **error)
+{
+  InfManifest *manifest = writing->manifest;
+  guint n_last = manifest->hosts->len - writing->earlier->len;
+
+  for (guint i = 0; i < manifest->hosts->len; i++)
+    {
+      const InfManifestHost *host = manifest->hosts->pdata[i];
+      const InfJobPart *part = i < n_last ? part_of (writing->parts, &host->peer_id)
+                                          : writing->earlier->pdata[i - n_last];
+      if (part && !add_outputs (writing, host, part, error))
+        return FALSE;
+    }
+  if (writing->log
+      && !inf_results_add_log (writing->results, manifest->job_name, writing->log, error))
+    return FALSE;
+  return inf_results_finish (writing->results, manifest->job_name, manifest, error);
+}
+
+static gboolean
+write_result (Writing *writing, GError **error)
+{
+  const char *name = writing->manifest->job_name;
+
+  if (is_written (writing))
+    return TRUE;
+  g_autofree char *path = inf_results_prepare (writing->results, name, error);
+  if (!path)
+    return FALSE;
+  if (fill_result (writing, error))
+    return TRUE;
+  /* half a result is of no use, and takes the room that is missing */
+  inf_results_remove (writing->results, name, NULL);
+  return FALSE;
+}
+
+static gboolean
+read_value (Writing *writing, const char *put, GError **error)
+{
+  g_auto (GStrv) words = g_strsplit (put, "=", 2);
+  guint64 size_bytes;
+  int fd = inf_results_open_output (writing->results, writing->manifest->job_name, words[1],
+                                    &size_bytes, error);
+  g_autoptr (GInputStream) stream = fd >= 0 ? g_unix_input_stream_new (fd, TRUE) : NULL;
+  g_autofree char *data = g_malloc (INF_DHT_VALUE_MAX_BYTES);
+  gsize n;
+
+  if (stream && size_bytes > INF_DHT_VALUE_MAX_BYTES)
+    g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                 "%s has more than %d bytes; share it with “infinity files add”", words[1],
+                 INF_DHT_VALUE_MAX_BYTES);
+  else if (stream && g_input_stream_read_all (stream, data, size_bytes, &n, NULL, error))
+    {
+      g_hash_table_replace (writing->values, g_strdup (words[0]), g_bytes_new (data, n));
+      return TRUE;
+    }
+  g_prefix_error (error, "%s is not in the table: ", words[0]);
+  return FALSE;
+}
+
+static void
+write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  Writing *writing = task_data;
+  const char *name = writing->manifest->job_name;
+  GError *error = NULL;
+
+  if (!write_result (writing, &error))
+    g_prefix_error (&error, "the result of %s can't be kept: ", name);
+  else if (writing->to)
+    inf_results_export (writing->results, name, NULL, writing->to, writing->replaces, NULL,
+                        &writing->to_error);
+  for (char **put = writing->puts; put && *put && !error; put++)
+    read_value (writing, *put, &error);
+  if (error)
+    g_task_return_error (task, error);
+  else
+    g_task_return_boolean (task, TRUE);
+}
+
+/* Returns: (transfer full) (nullable): what the submitter should know of the result */
+static char *
+describe_trouble (const Writing *writing, InfJob *job)
+{
+  const InfManifest *manifest = writing->manifest;
+  g_autoptr (GString) text = g_string_new (inf_job_get_notice (job));
+
+  if (writing->to_error)
+    g_string_append_printf (text, "%sthe outputs are not in %s: %s", text->len > 0 ? "; " : "",
+                            writing->to, writing->to_error->message);
+  if (manifest->n_missing > 0)
+    g_string_append_printf (text,
+                            "%s%" G_GUINT64_FORMAT " of the files that it left did not come here; "
+                            "“infinity results %s” says why",
+                            text->len > 0 ? "; " : "", manifest->n_missing, manifest->job_name);
+  return text->len > 0 ? g_strdup (text->str) : NULL;
+}
+
+/* A result that is being written, for the main thread */
+typedef struct
+{
+  InfResultWriter *writer;
+  InfJob *job;
+  GTask *task;
+  guint n_awaited; /* the thread, then the table */
+  GError *error;
+} Keeping;
+
+/* What was brought home is needed until the result has copies of its own. */
+static void
+finish_keeping (Keeping *keeping)
+{
+  if (--keeping->n_awaited > 0)
+    return;
+  if (keeping->error)
+    g_task_return_error (keeping->task, keeping->error);
+  else
+    {
+      g_hash_table_remove (keeping->writer->pins, inf_job_get_id_text (keeping->job));
+      g_task_return_boolean (keeping->task, TRUE);
+    }
+  inf_job_unref (keeping->job);
+  g_object_unref (keeping->task);
+  inf_result_writer_free (keeping->writer);
+  g_free (keeping);
+}
+
+static void
+on_value_put (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Keeping *keeping = user_data;
+  g_auto (InfDhtEntry) entry = { 0 };
+
+  if (!keeping->error && !inf_dht_finish (result, &entry, &keeping->error))
+    g_prefix_error (&keeping->error, "the table did not take an output: ");
+  finish_keeping (keeping);
+}
+
+static void
+put_value (gpointer key, gpointer value, gpointer user_data)
+{
+  Keeping *keeping = user_data;
+
+  keeping->n_awaited++;
+  inf_dht_put_async (keeping->writer->table, key, value, 0, NULL, NULL, on_value_put, keeping);
+}
+
+static void
+on_written (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  const Writing *writing = g_task_get_task_data (G_TASK (result));
+  Keeping *keeping = user_data;
+
+  if (g_task_propagate_boolean (G_TASK (result), &keeping->error))
+    {
+      g_autofree char *notice = describe_trouble (writing, keeping->job);
+      inf_job_set_result (keeping->job, writing->to_error ? NULL : writing->to, notice);
+      if (keeping->writer->table)
+        g_hash_table_foreach (writing->values, put_value, keeping);
+      else if (g_hash_table_size (writing->values) > 0)
+        g_set_error_literal (&keeping->error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                             "this node was disconnected before the outputs were in the table");
+    }
+  finish_keeping (keeping);
+}
+
+static void
+describe_hosts (InfJob *job, Writing *writing)
+{
+  GPtrArray *hosts = inf_job_get_hosts (job);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      const InfJobPart *part = part_of (writing->parts, &host->peer_id);
+      InfManifestHost *entry
+          = inf_manifest_add_host (writing->manifest, &host->peer_id, host->name);
+      entry->slots = host->slots;
+      entry->spent_ucredits = host->spent_ucredits;
+      entry->statement = part ? g_bytes_ref (part->statement) : NULL;
+    }
+}
+
+static void
+describe_earlier_host (InfJob *job, const InfJobPart *part, InfManifest *manifest)
+{
+  const InfJobHost *host = inf_job_part_find_host (part, inf_job_get_past_hosts (job));
+  g_autofree char *id = inf_peer_id_to_short (&part->host);
+  InfManifestHost *entry = inf_manifest_add_host (manifest, &part->host, host ? host->name : id);
+
+  entry->slots = host ? host->slots : 0;
+  entry->spent_ucredits = host ? host->spent_ucredits : 0;
+  entry->statement = g_bytes_ref (part->statement);
+}
+
+/* Copying and hashing what a job left may take long: a thread does it. */
+static void
+keep (InfJob *job, GTask *task, gpointer writer)
+{
+  InfResultWriter *self = writer;
+  GError *error = NULL;
+  g_autoptr (GPtrArray) parts = list_parts (self, job, &error);
+  GPtrArray *earlier
+      = parts ? inf_job_store_list_earlier_parts (self->job_store, job, &error) : NULL;
+
+  if (!earlier)
+    {
+      g_task_return_error (task, error);
+      g_object_unref (task);
+      return;
+    }
+  Writing *writing = g_new0 (Writing, 1);
+  writing->results = inf_results_ref (self->results);
+  writing->store = inf_store_ref (self->store);
+  writing->manifest = describe (job);
+  writing->parts = g_ptr_array_ref (parts);
+  writing->earlier = earlier;
+  writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  writing->log = g_strdup (inf_job_get_log_path (job));
+  writing->to = parts->len + earlier->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
+  writing->replaces = inf_job_get_spec (job)->replaces;
+  if (inf_job_get_end_state (job) == INF_JOB_DONE)
+    writing->puts = g_strdupv (inf_job_get_spec (job)->puts);
+  writing->values
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
+  describe_hosts (job, writing);
+  for (guint i = 0; i < earlier->len; i++)
+    describe_earlier_host (job, earlier->pdata[i], writing->manifest);
+
+  Keeping *keeping = g_new0 (Keeping, 1);
+  keeping->writer = g_rc_box_acquire (self);
+  keeping->job = inf_job_ref (job);
+  keeping->task = task;
+  keeping->n_awaited = 1;
+  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, keeping);
+  g_task_set_task_data (thread, writing, writing_free);
+  g_task_run_in_thread (thread, write_in_thread);
+}
+
+/**
+ * inf_result_writer_get_keeper:
+ * @writer: outcomes
+ *
+ * Returns: it as jobs need it; valid as long as @writer is
+ */
+InfJobKeeper
+inf_result_writer_get_keeper (InfResultWriter *writer)
+{
+  return (InfJobKeeper){ .has = has, .take = take, .keep = keep, .user_data = writer };
+}
+
+/**
+ * inf_result_writer_set_table:
+ * @writer: outcomes
+ * @table: (nullable) (transfer none): where the outputs go that jobs put there
+ */
+void
+inf_result_writer_set_table (InfResultWriter *writer, InfDht *table)
+{
+  writer->table = table;
+}

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "discovery/files/inf-store.h"
+#include "discovery/table/inf-dht.h"
+#include "grid/submit/inf-job-runner.h"
+#include "results/inf-results.h"
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+typedef struct _InfResultWriter InfResultWriter;
+
+InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
+                                        InfJobStore *job_store);
+void inf_result_writer_free (InfResultWriter *writer);
+
+InfJobKeeper inf_result_writer_get_keeper (InfResultWriter *writer);
+void inf_result_writer_set_table (InfResultWriter *writer, InfDht *table);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)
+
+G_END_DECLS

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "discovery/files/inf-files.h"
+#include "discovery/files/inf-owner-files.h"
+#include "discovery/files/inf-transfer.h"
+
+G_BEGIN_DECLS
+
+/**
+ * InfTransferQueuePeers:
+ *
+ * Returns: (transfer full) (element-type InfTransferPeer): the peers that can be asked now
+ */
+typedef GPtrArray *(*InfTransferQueuePeers) (gpointer user_data);
+
+#define INF_TYPE_TRANSFER_QUEUE (inf_transfer_queue_get_type ())
+G_DECLARE_FINAL_TYPE (InfTransferQueue, inf_transfer_queue, INF, TRANSFER_QUEUE, GObject)
+
+/**
+ * InfTransferQueue:
+ *
+ * Fetches files by their hash alone: asks the peers that are there who has one, and takes it from
+ * those that do. Answers the others when they ask. What arrives joins the owner's files, unless it
+ * was offered to this node's owner alone.
+ *
+ * Signals:
+ * `changed` (const InfTransfer *): new, further, or ended
+ * `arrived` (const InfObjectId *): a file has joined the owner's files
+ */
+
+InfTransferQueue *inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files);
+
+void inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles *files,
+                              InfTransferQueuePeers peers, gpointer user_data);
+void inf_transfer_queue_close (InfTransferQueue *transfers, const char *why);
+
+const InfTransfer *inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object,
+                                             const char *name, const char *to, GError **error);
+void inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPeer *peer);
+gboolean inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to,
+                                    GError **error);
+gboolean inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error);
+GPtrArray *inf_transfer_queue_list (InfTransferQueue *transfers);
+
+G_END_DECLS

@@ -1,0 +1,113 @@
+#include "discovery/gossip/message/inf-heartbeat.h"
+
+#include "discovery/gossip/message/inf-gossip-kinds.h"
+
+#include <string.h>
+
+/* On the wire, all little-endian: kind 1, subject 8, incarnation 4, signature 64. */
+#define CONTEXT "infinity pulse"
+#define CLAIM_SIZE_BYTES (8 + 4)
+#define SIGNED_SIZE_BYTES (INF_GRID_ID_SIZE_BYTES + CLAIM_SIZE_BYTES)
+
+G_STATIC_ASSERT (INF_HEARTBEAT_SIZE_BYTES == 1 + CLAIM_SIZE_BYTES + INF_SIGNATURE_SIZE_BYTES);
+
+static void
+write_claim (const InfHeartbeat *heartbeat, guint8 *data)
+{
+  guint64 subject = GUINT64_TO_LE (heartbeat->subject);
+  guint32 incarnation = GUINT32_TO_LE (heartbeat->incarnation);
+
+  memcpy (data, &subject, 8);
+  memcpy (data + 8, &incarnation, 4);
+}
+
+static void
+write_signed_part (const InfHeartbeat *heartbeat, const InfGrid *grid, guint8 *data)
+{
+  memcpy (data, inf_grid_get_id (grid)->bytes, INF_GRID_ID_SIZE_BYTES);
+  write_claim (heartbeat, data + INF_GRID_ID_SIZE_BYTES);
+}
+
+/**
+ * inf_heartbeat_make:
+ * @subject: who lives
+ * @grid: the grid that it is a member of
+ * @incarnation: its incarnation
+ * @ret_heartbeat: (out): the signed heartbeat
+ */
+void
+inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 incarnation,
+                    InfHeartbeat *ret_heartbeat)
+{
+  guint8 data[SIGNED_SIZE_BYTES];
+
+  *ret_heartbeat = (InfHeartbeat){
+    .subject = inf_peer_hint (inf_keypair_get_peer_id (subject)),
+    .incarnation = incarnation,
+  };
+  write_signed_part (ret_heartbeat, grid, data);
+  inf_keypair_sign (subject, CONTEXT, data, sizeof data, ret_heartbeat->signature);
+}
+
+/**
+ * inf_heartbeat_verify:
+ * @heartbeat: a heartbeat, from anyone
+ * @grid: the grid
+ * @subject: the key of the member that it names
+ *
+ * Returns: whether that member signed it
+ */
+gboolean
+inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *grid,
+                      const InfPublicKey *subject)
+{
+  guint8 data[SIGNED_SIZE_BYTES];
+
+  write_signed_part (heartbeat, grid, data);
+  return inf_public_key_verify (subject, CONTEXT, data, sizeof data, heartbeat->signature,
+                                sizeof heartbeat->signature);
+}
+
+/**
+ * inf_heartbeat_encode:
+ * @heartbeat: a heartbeat
+ *
+ * Returns: (transfer full): it as it travels, %INF_HEARTBEAT_SIZE_BYTES long
+ */
+GBytes *
+inf_heartbeat_encode (const InfHeartbeat *heartbeat)
+{
+  guint8 *data = g_malloc (INF_HEARTBEAT_SIZE_BYTES);
+
+  data[0] = INF_LIVENESS_HEARTBEAT;
+  write_claim (heartbeat, data + 1);
+  memcpy (data + 1 + CLAIM_SIZE_BYTES, heartbeat->signature, INF_SIGNATURE_SIZE_BYTES);
+  return g_bytes_new_take (data, INF_HEARTBEAT_SIZE_BYTES);
+}
+
+/**
+ * inf_heartbeat_decode:
+ * @bytes: a heartbeat, from anyone
+ * @ret_heartbeat: (out): what it claims, not verified; left alone on failure
+ *
+ * Returns: whether @bytes is a heartbeat
+ */
+gboolean
+inf_heartbeat_decode (GBytes *bytes, InfHeartbeat *ret_heartbeat)
+{
+  gsize size;
+  const guint8 *data = g_bytes_get_data (bytes, &size);
+  InfHeartbeat heartbeat;
+
+  if (size != INF_HEARTBEAT_SIZE_BYTES || data[0] != INF_LIVENESS_HEARTBEAT)
+    return FALSE;
+  memcpy (&heartbeat.subject, data + 1, 8);
+  memcpy (&heartbeat.incarnation, data + 9, 4);
+  memcpy (heartbeat.signature, data + 1 + CLAIM_SIZE_BYTES, INF_SIGNATURE_SIZE_BYTES);
+  heartbeat.subject = GUINT64_FROM_LE (heartbeat.subject);
+  heartbeat.incarnation = GUINT32_FROM_LE (heartbeat.incarnation);
+  if (heartbeat.incarnation == 0)
+    return FALSE;
+  *ret_heartbeat = heartbeat;
+  return TRUE;
+}

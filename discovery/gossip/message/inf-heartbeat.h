@@ -1,0 +1,36 @@
+#pragma once
+
+#include "discovery/identity/inf-grid.h"
+#include "discovery/identity/inf-keypair.h"
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+#define INF_HEARTBEAT_SIZE_BYTES 77
+
+/**
+ * InfHeartbeat:
+ * @subject: the hint of the peer that says that it lives
+ * @incarnation: its incarnation; accusations of lower ones are void
+ * @signature: the subject's, over the two and the grid's id
+ *
+ * A peer's word that it lives: the answer to accusations, much shorter than its record. A plain
+ * value.
+ */
+typedef struct
+{
+  guint64 subject;
+  guint32 incarnation;
+  guint8 signature[INF_SIGNATURE_SIZE_BYTES];
+} InfHeartbeat;
+
+void inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 incarnation,
+                         InfHeartbeat *ret_heartbeat);
+gboolean inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *grid,
+                               const InfPublicKey *subject);
+
+GBytes *inf_heartbeat_encode (const InfHeartbeat *heartbeat);
+gboolean inf_heartbeat_decode (GBytes *bytes, InfHeartbeat *ret_heartbeat);
+
+G_END_DECLS

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfWantList:
+ *
+ * What a node has heard of and lacks, and whom it has asked. Pure. So much is under way at a time
+ * that no answer overruns anybody's buffers; what does not come is asked for again, from whoever
+ * mentioned it last.
+ */
+typedef struct _InfWantList InfWantList;
+
+InfWantList *inf_want_list_new (void);
+void inf_want_list_free (InfWantList *wants);
+
+guint inf_want_list_get_size (const InfWantList *wants);
+gint64 inf_want_list_get_deadline_us (const InfWantList *wants);
+
+void inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_us);
+void inf_want_list_remove (InfWantList *wants, guint64 item);
+gboolean inf_want_list_take (InfWantList *wants, gint64 now_us, guint max_items,
+                             guint64 *ret_source, GArray *items);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWantList, inf_want_list_free)
+
+G_END_DECLS

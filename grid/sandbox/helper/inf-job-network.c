@@ -1,0 +1,302 @@
+#include "grid/sandbox/helper/inf-job-network.h"
+
+#include "common/inf-error.h"
+#include "grid/sandbox/helper/inf-namespaces.h"
+#include "grid/sandbox/helper/inf-netlink.h"
+#include "grid/sandbox/inf-sandbox-config.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/filter.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <linux/rtnetlink.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sched.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* Two network namespaces, joined by a pair of interfaces:
+ *
+ *   inside: the job                                        outside: the helper's sockets
+ *   job0, 10.77.0.INDEX/16, and nothing else  ═══════════  job1, to which all other addresses of
+ *                                                          10.77.0.0/16 belong
+ *
+ * A process that connects to another participant sends a SYN. It is read here and stays without an
+ * answer, so that the process waits as long as asking the other participant takes. If somebody
+ * listens there, a socket outside connects to the process, from the address and port that it
+ * wanted: two that connect to each other have one connection (RFC 9293, 3.5, "simultaneous open").
+ * So both ends of a connection are made by the same call, and every port of every participant is
+ * there without a listener for it.
+ *
+ * Outside, the others' addresses are broadcast addresses: TCP takes what comes to them when it
+ * belongs to a connection, and never answers anything else. Were they local, it would refuse each
+ * SYN by itself. */
+
+#define INSIDE "job0"
+#define OUTSIDE "job1"
+#define PREFIX_LENGTH 16
+/* Of a SYN: both headers with all options that they have room for. */
+#define MAX_HEADER_BYTES 120
+/* A listener whose backlog is full doesn't answer; the kernel gives up after 1 + 2 + 4 s. */
+#define SYN_RETRIES 2
+
+static gboolean
+fail (GError **error, const char *what)
+{
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
+               g_strerror (errno));
+  return FALSE;
+}
+
+/* Reads the SYNs that come from inside. */
+static int
+open_packet_socket (int interface, GError **error)
+{
+  struct sock_filter only_syns[] = {
+    BPF_STMT (BPF_LD | BPF_B | BPF_ABS, 9), /* the protocol, in the IP header */
+    BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_TCP, 0, 5),
+    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* the length of that header */
+    BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* the flags, in TCP's */
+    BPF_STMT (BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK),
+    BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, TH_SYN, 0, 1),
+    BPF_STMT (BPF_RET | BPF_K, MAX_HEADER_BYTES),
+    BPF_STMT (BPF_RET | BPF_K, 0),
+  };
+  const struct sock_fprog filter = { G_N_ELEMENTS (only_syns), only_syns };
+  const struct sockaddr_ll address
+      = { .sll_family = AF_PACKET, .sll_protocol = htons (ETH_P_IP), .sll_ifindex = interface };
+  int fd = socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+  if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
+      && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0)
+    return fd;
+  fail (error, "packet socket");
+  if (fd >= 0)
+    close (fd);
+  return -1;
+}
+
+/* A socket belongs to the network namespace of the thread that makes it. The helper's main thread
+ * is inside, where the commands that it starts are to be; this one stays outside, with the one
+ * capability that it takes to give a socket another's address (IP_TRANSPARENT). */
+static gpointer
+make_sockets (gpointer data)
+{
+  int main_fd = GPOINTER_TO_INT (data);
+  const int one = 1;
+  sigset_t all;
+  char order;
+
+  /* They are the main thread's: the kernel gives a signal to any thread that takes it. */
+  sigfillset (&all);
+  pthread_sigmask (SIG_SETMASK, &all, NULL);
+  if (inf_namespaces_drop_capabilities (CAP_TO_MASK (CAP_NET_RAW), NULL))
+    while (recv (main_fd, &order, sizeof order, 0) == sizeof order)
+      {
+        int made = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+        if (made < 0 || setsockopt (made, IPPROTO_IP, IP_TRANSPARENT, &one, sizeof one) < 0)
+          made = -errno;
+        if (send (main_fd, &made, sizeof made, MSG_NOSIGNAL) != sizeof made)
+          break;
+      }
+  close (main_fd);
+  return NULL;
+}
+
+static int
+order_socket (InfJobNetwork *network, GError **error)
+{
+  const char order = 0;
+  int made = -EPIPE; /* who makes them is gone */
+
+  if (send (network->socket_maker_fd, &order, sizeof order, MSG_NOSIGNAL) == sizeof order
+      && recv (network->socket_maker_fd, &made, sizeof made, 0) != sizeof made)
+    made = -EPIPE;
+  if (made >= 0)
+    return made;
+  errno = -made;
+  fail (error, "socket");
+  return -1;
+}
+
+static gboolean
+start_making_sockets (InfJobNetwork *network, GError **error)
+{
+  int fds[2];
+
+  if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
+    return fail (error, "socket pair");
+  GThread *thread = g_thread_try_new ("sockets", make_sockets, GINT_TO_POINTER (fds[1]), error);
+  if (!thread)
+    return FALSE;
+  g_thread_unref (thread);
+  network->socket_maker_fd = fds[0];
+  int first = order_socket (network, error);
+  if (first >= 0)
+    close (first);
+  return first >= 0;
+}
+
+static gboolean
+set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
+{
+  guint32 own = inf_sandbox_address (network->own_index);
+  guint32 all = inf_sandbox_address (0);
+  g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
+
+  /* Without any local address, the kernel takes all for broadcast ones, from which nobody sends. */
+  if (!netlink || !inf_netlink_set_up (netlink, "lo", error)
+      || !inf_netlink_add_veth (netlink, OUTSIDE, INSIDE, inside_fd, error)
+      || !inf_netlink_set_up (netlink, OUTSIDE, error)
+      || !inf_netlink_add_route (netlink, OUTSIDE, own, 32, RTN_UNICAST, error)
+      || !inf_netlink_add_route (netlink, OUTSIDE, all, PREFIX_LENGTH, RTN_BROADCAST, error))
+    return FALSE;
+  network->interface = (int)if_nametoindex (OUTSIDE);
+  network->packet_fd = open_packet_socket (network->interface, error);
+  return network->packet_fd >= 0 && start_making_sockets (network, error);
+}
+
+/**
+ * inf_job_network_set_up:
+ * @network: (out): to be there as long as the process
+ * @own_index: this participant
+ * @error: a G_IO_ERROR
+ *
+ * Makes the job network in this thread's network namespace, which must be a new one. The process
+ * has no other thread yet.
+ *
+ * Returns: whether it is there
+ */
+gboolean
+inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
+{
+  g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
+  int inside_fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+  gboolean ok = FALSE;
+
+  *network = (InfJobNetwork){ own_index, 0, -1, -1 };
+  if (!netlink || !inf_netlink_set_up (netlink, "lo", error))
+    ok = FALSE;
+  else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
+    fail (error, "network namespace");
+  else if (set_up_outside (network, inside_fd, error))
+    ok = setns (inside_fd, CLONE_NEWNET) == 0 || fail (error, "network namespace");
+  if (inside_fd >= 0)
+    close (inside_fd);
+  return ok && inf_netlink_set_up (netlink, INSIDE, error)
+         && inf_netlink_add_address (netlink, INSIDE, inf_sandbox_address (own_index),
+                                     PREFIX_LENGTH, error)
+         && inf_netlink_add_unreachable (netlink, IPPROTO_UDP, error);
+}
+
+/**
+ * inf_job_network_receive:
+ * @network: a network whose @packet_fd is readable
+ * @ret_syn: (out): what a process asks for; TCP repeats it after 1, 3, 7, … s without an answer
+ *
+ * Returns: whether there was one; FALSE once all have been read
+ */
+gboolean
+inf_job_network_receive (InfJobNetwork *network, InfTcpSyn *ret_syn)
+{
+  guint8 packet[MAX_HEADER_BYTES];
+  gssize size;
+
+  while ((size = recv (network->packet_fd, packet, sizeof packet, 0)) >= 0 || errno == EINTR)
+    if (size > 0 && inf_tcp_syn_decode (ret_syn, network->own_index, packet, (gsize)size))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_job_network_refuse:
+ * @network: the network
+ * @syn: what a process asked for; its connect() fails with ECONNREFUSED
+ */
+void
+inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
+{
+  const struct sockaddr_ll inside = { .sll_family = AF_PACKET,
+                                      .sll_protocol = htons (ETH_P_IP),
+                                      .sll_ifindex = network->interface,
+                                      .sll_halen = ETH_ALEN,
+                                      .sll_addr = INF_NETLINK_VETH_ADDRESS };
+  guint8 packet[INF_TCP_RESET_BYTES];
+
+  inf_tcp_syn_refuse (syn, network->own_index, packet);
+  /* One that gets lost is asked for again. */
+  (void)!sendto (network->packet_fd, packet, sizeof packet, 0, (const struct sockaddr *)&inside,
+                 sizeof inside);
+}
+
+static struct sockaddr_in
+address_of (guint index, guint port)
+{
+  return (struct sockaddr_in){ .sin_family = AF_INET,
+                               .sin_addr.s_addr = htonl (inf_sandbox_address (index)),
+                               .sin_port = htons ((guint16)port) };
+}
+
+/**
+ * inf_job_network_connect:
+ * @network: the network
+ * @src_index: the participant whose address the connection comes from
+ * @src_port: the port there
+ * @dst_port: a port of this participant: where a process listens, or where one waits for the answer
+ *   to its SYN
+ * @error: #INF_ERROR_INVALID for what is no other participant, or a G_IO_ERROR
+ *
+ * Returns: (transfer full): a non-blocking socket, connected once it is writable and
+ *   inf_job_network_connected() says so, which takes 7 s at most; -1 on failure
+ */
+int
+inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port, guint dst_port,
+                         GError **error)
+{
+  const struct sockaddr_in from = address_of (src_index, src_port),
+                           to = address_of (network->own_index, dst_port);
+  const int one = 1, retries = SYN_RETRIES;
+
+  if (!inf_sandbox_index_is_valid (src_index) || src_index == network->own_index)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no other participant %u", src_index);
+      return -1;
+    }
+  int fd = order_socket (network, error);
+  if (fd < 0)
+    return -1;
+  setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  setsockopt (fd, IPPROTO_TCP, TCP_SYNCNT, &retries, sizeof retries);
+  if (bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
+      && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS))
+    return fd;
+  fail (error, "connecting to a job's port");
+  close (fd);
+  return -1;
+}
+
+/**
+ * inf_job_network_connected:
+ * @fd: a socket of inf_job_network_connect() that is writable or broken
+ * @error: a G_IO_ERROR; %G_IO_ERROR_CONNECTION_REFUSED where nobody listens or waits
+ *
+ * Returns: whether it is connected
+ */
+gboolean
+inf_job_network_connected (int fd, GError **error)
+{
+  socklen_t length = sizeof errno;
+
+  if (getsockopt (fd, SOL_SOCKET, SO_ERROR, &errno, &length) == 0 && errno == 0)
+    return TRUE;
+  return fail (error, "connecting to a job's port");
+}

@@ -1,0 +1,85 @@
+#include "grid/sandbox/helper/inf-namespaces.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define JOB_UID 1000
+
+static gboolean
+fail (GError **error, const char *what)
+{
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
+               g_strerror (errno));
+  return FALSE;
+}
+
+static gboolean
+write_map (const char *path, guint inside, guint outside, GError **error)
+{
+  g_autofree char *text = g_strdup_printf ("%u %u 1", inside, outside);
+  int fd = open (path, O_WRONLY | O_CLOEXEC);
+  gboolean ok = fd >= 0 && write (fd, text, strlen (text)) > 0;
+
+  if (!ok)
+    fail (error, path);
+  if (fd >= 0)
+    close (fd);
+  return ok;
+}
+
+/**
+ * inf_namespaces_enter:
+ * @error: a G_IO_ERROR
+ *
+ * Leaves the caller's user, mount, network, PID and IPC namespaces for new ones, in which this user
+ * is the ordinary user 1000 and, until it drops them, has all capabilities. Needs no privilege.
+ * Children, not the caller itself, are in the new PID namespace.
+ *
+ * Returns: whether it is there
+ */
+gboolean
+inf_namespaces_enter (GError **error)
+{
+  uid_t uid = geteuid ();
+  gid_t gid = getegid ();
+  gboolean ok;
+  int fd;
+
+  if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
+    return fail (error, "new namespaces");
+  fd = open ("/proc/self/setgroups", O_WRONLY | O_CLOEXEC);
+  ok = fd >= 0 && write (fd, "deny", 4) == 4;
+  if (!ok)
+    fail (error, "/proc/self/setgroups");
+  if (fd >= 0)
+    close (fd);
+  return ok && write_map ("/proc/self/uid_map", JOB_UID, uid, error)
+         && write_map ("/proc/self/gid_map", JOB_UID, gid, error);
+}
+
+/**
+ * inf_namespaces_drop_capabilities:
+ * @kept: a mask of those of the first 32 that stay
+ * @error: a G_IO_ERROR
+ *
+ * The calling thread, and what it starts from now on, can do nothing more that needs another
+ * capability, not even in namespaces of its own.
+ *
+ * Returns: whether that is so
+ */
+gboolean
+inf_namespaces_drop_capabilities (guint32 kept, GError **error)
+{
+  struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
+  const struct __user_cap_data_struct left[2] = { { .effective = kept, .permitted = kept } };
+
+  if (prctl (PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall (SYS_capset, &header, left) == 0)
+    return TRUE;
+  return fail (error, "dropping capabilities");
+}

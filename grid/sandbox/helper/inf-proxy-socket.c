@@ -1,0 +1,45 @@
+#include "grid/sandbox/helper/inf-proxy-socket.h"
+
+#include "grid/sandbox/helper/inf-netlink.h"
+#include "grid/sandbox/inf-sandbox-config.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <gio/gio.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define BACKLOG 128
+
+/**
+ * inf_proxy_socket_new:
+ * @error: a G_IO_ERROR
+ *
+ * Gives this thread's network namespace, a job's, the address %INF_SANDBOX_PROXY_ADDRESS.
+ *
+ * Returns: (transfer full): a non-blocking socket that listens there, for infinityd: whoever has it
+ *   is the job's proxy; -1 on failure
+ */
+int
+inf_proxy_socket_new (GError **error)
+{
+  const struct sockaddr_in address = { .sin_family = AF_INET,
+                                       .sin_addr.s_addr = inet_addr (INF_SANDBOX_PROXY_ADDRESS),
+                                       .sin_port = htons (INF_SANDBOX_PROXY_PORT) };
+  g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
+  int fd;
+
+  if (!netlink
+      || !inf_netlink_add_address (netlink, "lo", ntohl (address.sin_addr.s_addr), 32, error))
+    return -1;
+  fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd >= 0 && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0
+      && listen (fd, BACKLOG) == 0)
+    return fd;
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "a socket for the proxy: %s",
+               g_strerror (errno));
+  if (fd >= 0)
+    close (fd);
+  return -1;
+}

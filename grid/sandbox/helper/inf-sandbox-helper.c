@@ -1,0 +1,520 @@
+#include "grid/sandbox/helper/inf-sandbox-helper.h"
+
+#include "common/inf-error.h"
+#include "grid/sandbox/inf-autogroup.h"
+#include "grid/sandbox/helper/inf-cgroup.h"
+#include "grid/sandbox/helper/inf-job-network.h"
+#include "grid/sandbox/helper/inf-namespaces.h"
+#include "grid/sandbox/inf-process-tree.h"
+#include "grid/sandbox/inf-process-usage.h"
+#include "grid/sandbox/helper/inf-proxy-socket.h"
+#include "grid/sandbox/helper/inf-sandbox-command.h"
+#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-message.h"
+#include "grid/sandbox/helper/inf-staging.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The first process of a sandbox's outer PID namespace: when it ends, for whatever reason, the
+ * kernel ends everything else in there. It has no capability left, makes the job's connections, and
+ * starts commands in bubblewrap.
+ *
+ *   set up ──READY──▶ serving ──STOP, end of the control socket, over a limit──▶ exit
+ */
+
+#define MAX_WAITING_MESSAGES 4096
+#define MAX_EVENTS 64
+#define DEFAULT_PROCESSES 1024
+/* Watch more often the nearer the limit: no machine fills memory faster than this. */
+#define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
+#define MIN_WATCH_MS 10
+#define MAX_WATCH_MS 500
+/* while the end of the program is waited for */
+#define TERMINATING_WATCH_MS 50
+/* The program is gone, and its last words are on their way. */
+#define LAST_WORDS_US (500 * 1000)
+/* Below a command's bubblewrap are its second process, Open MPI's daemon, and the ranks. */
+#define RANK_DEPTH 3
+
+/* What an event belongs to, in epoll's data; sockets that are being connected are CONNECTING plus
+ * their descriptor. */
+enum
+{
+  CONTROL,
+  CHILDREN,
+  NETWORK,
+  CONNECTING,
+};
+
+typedef struct
+{
+  const InfHelperSetup *setup;
+  InfJobNetwork network;
+  GHashTable *commands;   /* pid → request id + 1 */
+  GHashTable *connecting; /* descriptor → request id */
+  GQueue outgoing;        /* InfSandboxMessage */
+  int epoll_fd;
+  int children_fd;
+  int proxy_fd; /* given away once it is ready */
+  gboolean waits_to_send;
+  gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
+  gint64 gone_us;          /* then: since when nothing of it is left; else 0 */
+  gboolean ended;
+} Helper;
+
+static gboolean
+watch_fd (Helper *helper, int fd, guint32 tag, guint32 events)
+{
+  struct epoll_event event = { .events = events, .data.u32 = tag };
+
+  return epoll_ctl (helper->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0;
+}
+
+static void
+want_to_send (Helper *helper, gboolean wanted)
+{
+  struct epoll_event event = { .events = EPOLLIN | (wanted ? EPOLLOUT : 0), .data.u32 = CONTROL };
+
+  if (helper->waits_to_send == wanted)
+    return;
+  helper->waits_to_send = wanted;
+  epoll_ctl (helper->epoll_fd, EPOLL_CTL_MOD, helper->setup->control_fd, &event);
+}
+
+static void
+flush (Helper *helper)
+{
+  InfSandboxMessage *message;
+
+  while ((message = g_queue_peek_head (&helper->outgoing)))
+    {
+      g_autoptr (GError) error = NULL;
+
+      if (!inf_sandbox_message_send (message, helper->setup->control_fd, &error))
+        {
+          if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
+            helper->ended = TRUE;
+          break;
+        }
+      inf_sandbox_message_free (g_queue_pop_head (&helper->outgoing));
+    }
+  want_to_send (helper, !g_queue_is_empty (&helper->outgoing));
+}
+
+static void
+send_fd (Helper *helper, InfSandboxMessageKind kind, GVariant *body, int fd)
+{
+  InfSandboxMessage *message = inf_sandbox_message_new (kind, body);
+
+  if (fd >= 0)
+    inf_sandbox_message_add_fd (message, fd);
+  g_queue_push_tail (&helper->outgoing, message);
+  flush (helper);
+}
+
+static void
+send_plain (Helper *helper, InfSandboxMessageKind kind, GVariant *body)
+{
+  send_fd (helper, kind, body, -1);
+}
+
+static void
+end_with_reason (Helper *helper, const char *reason)
+{
+  send_plain (helper, INF_SANDBOX_FAILED, g_variant_new ("(s)", reason));
+  helper->ended = TRUE;
+}
+
+/* What infinityd has no ear for now is asked again, by TCP itself. */
+static void
+tell_wanted (Helper *helper)
+{
+  InfTcpSyn syn;
+
+  while (inf_job_network_receive (&helper->network, &syn))
+    if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
+      send_plain (helper, INF_SANDBOX_WANTED, inf_tcp_syn_to_variant (&syn));
+}
+
+static void
+handle_refuse (Helper *helper, GVariant *body)
+{
+  const InfTcpSyn syn = inf_tcp_syn_from_variant (body);
+
+  inf_job_network_refuse (&helper->network, &syn);
+}
+
+static void
+answer_connect (Helper *helper, guint id, int fd, const GError *error)
+{
+  gboolean is_refused = g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CONNECTION_REFUSED);
+
+  send_fd (helper, INF_SANDBOX_CONNECTED,
+           g_variant_new ("(ubs)", id, is_refused, error ? error->message : ""), fd);
+}
+
+static void
+handle_connect (Helper *helper, GVariant *body)
+{
+  g_autoptr (GError) error = NULL;
+  guint id, src_index, src_port, dst_port;
+
+  g_variant_get (body, "(uuuu)", &id, &src_index, &src_port, &dst_port);
+  int fd = inf_job_network_connect (&helper->network, src_index, src_port, dst_port, &error);
+  if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
+    answer_connect (helper, id, fd, error);
+  else
+    g_hash_table_insert (helper->connecting, GINT_TO_POINTER (fd), GUINT_TO_POINTER (id));
+}
+
+static void
+finish_connect (Helper *helper, int fd)
+{
+  g_autoptr (GError) error = NULL;
+  gpointer id;
+
+  if (!g_hash_table_steal_extended (helper->connecting, GINT_TO_POINTER (fd), NULL, &id))
+    return;
+  epoll_ctl (helper->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
+  if (!inf_job_network_connected (fd, &error))
+    {
+      close (fd);
+      fd = -1;
+    }
+  answer_connect (helper, GPOINTER_TO_UINT (id), fd, error);
+}
+
+static void
+handle_exec (Helper *helper, InfSandboxMessage *message)
+{
+  g_autoptr (GError) error = NULL;
+  guint id;
+  pid_t pid = -1;
+
+  g_variant_get_child (message->body, 0, "u", &id);
+  if (message->n_fds == 3)
+    pid = inf_sandbox_command_start (helper->setup->config, message->body, message->fds, &error);
+  else
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID, "a command needs three streams");
+  if (pid < 0)
+    send_plain (helper, INF_SANDBOX_EXITED, g_variant_new ("(uis)", id, 0, error->message));
+  else
+    g_hash_table_insert (helper->commands, GINT_TO_POINTER (pid), GUINT_TO_POINTER (id + 1));
+}
+
+static void
+handle_kill (Helper *helper, GVariant *body)
+{
+  GHashTableIter iter;
+  gpointer pid, id_plus_1;
+  guint id;
+
+  g_variant_get (body, "(u)", &id);
+  g_hash_table_iter_init (&iter, helper->commands);
+  while (g_hash_table_iter_next (&iter, &pid, &id_plus_1))
+    if (GPOINTER_TO_UINT (id_plus_1) == id + 1)
+      kill (GPOINTER_TO_INT (pid), SIGKILL);
+}
+
+/* Returns: how many processes that Open MPI's daemons have started take SIGTERM; it is sent to them
+ * where @is_sent */
+static guint
+count_takers (Helper *helper, gboolean is_sent)
+{
+  g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
+  GHashTableIter iter;
+  guint n_takers = 0;
+  gpointer pid;
+
+  g_hash_table_iter_init (&iter, helper->commands);
+  while (g_hash_table_iter_next (&iter, &pid, NULL))
+    {
+      g_autoptr (GArray) takers
+          = inf_process_tree_find_takers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, SIGTERM);
+      for (guint i = 0; is_sent && i < takers->len; i++)
+        kill ((pid_t)g_array_index (takers, gint64, i), SIGTERM);
+      n_takers += takers->len;
+    }
+  return n_takers;
+}
+
+static void
+tell_terminated (Helper *helper)
+{
+  helper->is_terminating = FALSE;
+  send_plain (helper, INF_SANDBOX_TERMINATED, g_variant_new ("()"));
+}
+
+/* A program that has no use for the signal needs no time either: whoever asked ends it. */
+static void
+handle_terminate (Helper *helper)
+{
+  helper->gone_us = 0;
+  helper->is_terminating = TRUE;
+  if (count_takers (helper, TRUE) == 0)
+    tell_terminated (helper);
+}
+
+static void
+watch_termination (Helper *helper)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (helper->gone_us == 0 && count_takers (helper, FALSE) == 0)
+    helper->gone_us = now_us;
+  if (g_hash_table_size (helper->commands) == 0
+      || (helper->gone_us > 0 && now_us - helper->gone_us >= LAST_WORDS_US))
+    tell_terminated (helper);
+}
+
+static gboolean end_if_out_of_memory (Helper *helper);
+
+static void
+handle_message (Helper *helper, InfSandboxMessage *message)
+{
+  switch (message->kind)
+    {
+    case INF_SANDBOX_REFUSE:
+      handle_refuse (helper, message->body);
+      break;
+    case INF_SANDBOX_CONNECT:
+      handle_connect (helper, message->body);
+      break;
+    case INF_SANDBOX_EXEC:
+      handle_exec (helper, message);
+      break;
+    case INF_SANDBOX_KILL:
+      handle_kill (helper, message->body);
+      break;
+    case INF_SANDBOX_TERMINATE:
+      handle_terminate (helper);
+      break;
+    default: /* STOP, and whatever the daemon should not say */
+      if (!end_if_out_of_memory (helper))
+        helper->ended = TRUE;
+    }
+}
+
+static void
+receive_all (Helper *helper)
+{
+  while (!helper->ended)
+    {
+      g_autoptr (GError) error = NULL;
+      g_autoptr (InfSandboxMessage) message
+          = inf_sandbox_message_receive (helper->setup->control_fd, &error);
+
+      if (message)
+        handle_message (helper, message);
+      else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
+        return;
+      else
+        helper->ended = TRUE;
+    }
+}
+
+static gboolean
+end_if_out_of_memory (Helper *helper)
+{
+  g_autofree char *reason = NULL;
+
+  if (!inf_cgroup_events_show_oom (helper->setup->memory_events_fd))
+    return FALSE;
+  reason = g_strdup_printf (
+      "over its memory limit: the kernel ended a process at %" G_GUINT64_FORMAT " MiB",
+      helper->setup->config->limits.memory_bytes >> 20);
+  end_with_reason (helper, reason);
+  return TRUE;
+}
+
+static void
+reap_all (Helper *helper)
+{
+  struct signalfd_siginfo info;
+  gpointer id_plus_1;
+  int status;
+  pid_t pid;
+
+  while (read (helper->children_fd, &info, sizeof info) == sizeof info)
+    ;
+  if (end_if_out_of_memory (helper))
+    return;
+  while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
+    if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL, &id_plus_1))
+      send_plain (helper, INF_SANDBOX_EXITED,
+                  g_variant_new ("(uis)", GPOINTER_TO_UINT (id_plus_1) - 1, status, ""));
+}
+
+/* Ends the sandbox when its processes are over a limit, else says when to look again. */
+static int
+check_usage (Helper *helper)
+{
+  const InfSandboxLimits *limits = &helper->setup->config->limits;
+  gboolean yields = !limits->lowest_priority || inf_autogroup_lower_others ();
+  guint max_wait_ms = yields ? MAX_WATCH_MS : INF_AUTOGROUP_AGAIN_MS;
+  guint max_threads = limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES;
+  gboolean watches_memory = limits->memory_bytes > 0 && !helper->setup->memory_is_accounted;
+  g_autofree char *reason = NULL;
+  InfProcessUsage usage;
+
+  if (end_if_out_of_memory (helper))
+    return 0;
+  inf_process_usage_of_others (&usage);
+  usage.memory_bytes += inf_staging_count_scratch_bytes ();
+  if (watches_memory && usage.memory_bytes > limits->memory_bytes)
+    reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
+                              " MiB",
+                              usage.memory_bytes >> 20, limits->memory_bytes >> 20);
+  /* bubblewrap's own processes, which RLIMIT_NPROC does not count against the job */
+  else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
+    reason
+        = g_strdup_printf ("over its limit of processes: %u of %u", usage.n_threads, max_threads);
+  if (reason)
+    {
+      end_with_reason (helper, reason);
+      return 0;
+    }
+  if (!watches_memory)
+    return (int)max_wait_ms;
+  guint64 wait_ms = (limits->memory_bytes - usage.memory_bytes) / FILL_BYTES_PER_MS;
+  return (int)CLAMP (wait_ms, MIN_WATCH_MS, max_wait_ms);
+}
+
+static void
+dispatch (Helper *helper, const struct epoll_event *event)
+{
+  guint tag = event->data.u32;
+
+  if (tag == CONTROL && (event->events & EPOLLOUT))
+    flush (helper);
+  if (tag == CONTROL && (event->events & ~(guint32)EPOLLOUT))
+    receive_all (helper);
+  else if (tag == CHILDREN)
+    reap_all (helper);
+  else if (tag == NETWORK)
+    tell_wanted (helper);
+  else if (tag >= CONNECTING)
+    finish_connect (helper, (int)(tag - CONNECTING));
+}
+
+static void
+serve (Helper *helper)
+{
+  struct epoll_event events[MAX_EVENTS];
+  gint64 next_check_us = 0;
+
+  while (!helper->ended)
+    {
+      int wait_ms = -1;
+
+      if (helper->is_terminating)
+        watch_termination (helper);
+      if (g_hash_table_size (helper->commands) > 0)
+        {
+          gint64 now_us = g_get_monotonic_time ();
+
+          if (now_us >= next_check_us)
+            {
+              int again_ms = check_usage (helper);
+              next_check_us = now_us + again_ms * 1000;
+            }
+          wait_ms = (int)MAX ((next_check_us - now_us) / 1000, 1);
+        }
+      if (helper->is_terminating)
+        wait_ms = MIN (wait_ms, TERMINATING_WATCH_MS);
+      if (helper->ended)
+        break;
+      int n = epoll_wait (helper->epoll_fd, events, MAX_EVENTS, wait_ms);
+      for (int i = 0; i < n && !helper->ended; i++)
+        dispatch (helper, &events[i]);
+    }
+}
+
+static void
+raise_file_limit (void)
+{
+  struct rlimit limit;
+
+  if (getrlimit (RLIMIT_NOFILE, &limit) == 0)
+    {
+      limit.rlim_cur = limit.rlim_max;
+      setrlimit (RLIMIT_NOFILE, &limit);
+    }
+}
+
+static gboolean
+mount_proc (GError **error)
+{
+  if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0)
+    return TRUE;
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "mounting /proc: %s",
+               g_strerror (errno));
+  return FALSE;
+}
+
+static gboolean
+watch_everything (Helper *helper, GError **error)
+{
+  sigset_t children;
+  gboolean ok;
+
+  sigemptyset (&children);
+  sigaddset (&children, SIGCHLD);
+  sigprocmask (SIG_SETMASK, &children, NULL);
+  helper->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
+  helper->children_fd = signalfd (-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
+  ok = helper->epoll_fd >= 0 && watch_fd (helper, helper->setup->control_fd, CONTROL, EPOLLIN)
+       && watch_fd (helper, helper->children_fd, CHILDREN, EPOLLIN)
+       && watch_fd (helper, helper->network.packet_fd, NETWORK, EPOLLIN);
+  if (!ok)
+    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "waiting for events: %s",
+                 g_strerror (errno));
+  return ok;
+}
+
+static gboolean
+set_up (Helper *helper, GError **error)
+{
+  raise_file_limit ();
+  if (!mount_proc (error)
+      || !inf_job_network_set_up (&helper->network, helper->setup->config->own_index, error))
+    return FALSE;
+  helper->proxy_fd = inf_proxy_socket_new (error);
+  return helper->proxy_fd >= 0 && inf_namespaces_drop_capabilities (0, error)
+         && watch_everything (helper, error);
+}
+
+/**
+ * inf_sandbox_helper_run:
+ * @setup: what to serve; the calling process is the first of its namespaces
+ *
+ * Returns: the exit status, after which nothing of the sandbox is left
+ */
+int
+inf_sandbox_helper_run (const InfHelperSetup *setup)
+{
+  g_autoptr (GError) error = NULL;
+  Helper helper = { .setup = setup, .epoll_fd = -1, .children_fd = -1 };
+
+  helper.commands = g_hash_table_new (NULL, NULL);
+  helper.connecting = g_hash_table_new (NULL, NULL);
+  prctl (PR_SET_PDEATHSIG, SIGKILL);
+  signal (SIGPIPE, SIG_IGN);
+  if (!set_up (&helper, &error))
+    {
+      end_with_reason (&helper, error->message);
+      return 1;
+    }
+  send_fd (&helper, INF_SANDBOX_READY, g_variant_new ("()"), helper.proxy_fd);
+  serve (&helper);
+  return 0;
+}

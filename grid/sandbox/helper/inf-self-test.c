@@ -1,0 +1,146 @@
+#include "grid/sandbox/helper/inf-self-test.h"
+
+#include "common/inf-error.h"
+#include "grid/sandbox/helper/inf-cgroup.h"
+#include "grid/sandbox/helper/inf-job-network.h"
+#include "grid/sandbox/helper/inf-lease-uid.h"
+#include "grid/sandbox/helper/inf-namespaces.h"
+#include "grid/sandbox/inf-sandbox-config.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* One line a step on stdout: name, TAB, "ok" or "no", TAB, what was found. Each step is tried for
+ * real, in a process of its own since none of them can be undone. */
+
+#define TEST_MEMORY_BYTES (G_GUINT64_CONSTANT (64) << 20)
+
+#define CONNECT_TIMEOUT_MS 5000
+#define TEST_PORT 7
+
+typedef gboolean (*Step) (char **ret_found, GError **error);
+
+static gboolean
+enter_as_a_lease_would (GError **error)
+{
+  InfLeaseUid lease;
+
+  if (inf_lease_uid_is_needed ()
+      && (!inf_lease_uid_take (&lease, error) || !inf_lease_uid_drop (&lease, error)))
+    return FALSE;
+  return inf_namespaces_enter (error);
+}
+
+static gboolean
+try_namespaces (char **ret_found, GError **error)
+{
+  *ret_found = g_strdup ("user, PID, mount, network and IPC namespaces without privilege");
+  return enter_as_a_lease_would (error);
+}
+
+static gboolean
+wait_for (int fd, short events, GError **error)
+{
+  struct pollfd wait = { .fd = fd, .events = events };
+
+  if (poll (&wait, 1, CONNECT_TIMEOUT_MS) == 1)
+    return TRUE;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "no connection came about");
+  return FALSE;
+}
+
+/* As a process of participant 2 would connect to participant 3, which answers. */
+static gboolean
+try_connecting (InfJobNetwork *network, int fd, GError **error)
+{
+  const struct sockaddr_in peer = { .sin_family = AF_INET,
+                                    .sin_addr.s_addr = htonl (inf_sandbox_address (3)),
+                                    .sin_port = htons (TEST_PORT) };
+  InfTcpSyn syn;
+
+  if (connect (fd, (const struct sockaddr *)&peer, sizeof peer) == 0 || errno != EINPROGRESS)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                           "a connection did not wait for its answer");
+      return FALSE;
+    }
+  if (!wait_for (network->packet_fd, POLLIN, error) || !inf_job_network_receive (network, &syn))
+    return FALSE;
+  int answer
+      = inf_job_network_connect (network, syn.peer_index, syn.peer_port, syn.own_port, error);
+  return answer >= 0 && wait_for (fd, POLLOUT, error) && inf_job_network_connected (fd, error);
+}
+
+static gboolean
+try_network (char **ret_found, GError **error)
+{
+  InfJobNetwork network;
+
+  *ret_found = g_strdup ("veth pair and routes; a connection was carried");
+  if (!enter_as_a_lease_would (error))
+    return FALSE;
+  /* Only a child is in the new PID namespace; this process can't even start threads. */
+  pid_t child = fork ();
+  if (child > 0)
+    {
+      waitpid (child, NULL, 0);
+      _exit (0);
+    }
+  return inf_job_network_set_up (&network, 2, error)
+         && try_connecting (&network, socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), error);
+}
+
+static gboolean
+try_cgroup (char **ret_found, GError **error)
+{
+  g_autofree char *name = g_strdup_printf (INF_CGROUP_PREFIX "%d", (int)getpid ());
+  InfSandboxLimits limits = { .memory_bytes = TEST_MEMORY_BYTES };
+  g_autoptr (InfCgroup) cgroup = inf_cgroup_new (name, &limits, error);
+
+  if (!cgroup)
+    return FALSE;
+  *ret_found = inf_cgroup_describe (cgroup);
+  if (inf_cgroup_limits_memory (cgroup))
+    return TRUE;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                       "the memory controller is not delegated to this user");
+  return FALSE;
+}
+
+static void
+run_step (const char *name, Step step)
+{
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      g_autoptr (GError) error = NULL;
+      g_autofree char *found = NULL;
+      gboolean ok = step (&found, &error);
+
+      printf ("%s\t%s\t%s\n", name, ok ? "ok" : "no", ok ? found : error->message);
+      fflush (stdout);
+      _exit (0);
+    }
+  if (pid > 0)
+    waitpid (pid, NULL, 0);
+}
+
+/**
+ * inf_self_test_run:
+ *
+ * Returns: the exit status of `infinity-sandbox --self-test`
+ */
+int
+inf_self_test_run (void)
+{
+  run_step ("user-namespaces", try_namespaces);
+  run_step ("job-network", try_network);
+  run_step ("cgroups", try_cgroup);
+  return 0;
+}

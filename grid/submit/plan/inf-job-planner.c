@@ -1,0 +1,173 @@
+#include "grid/submit/plan/inf-job-planner.h"
+
+#include "grid/submit/plan/inf-schedule.h"
+
+#include <string.h>
+
+static char *
+open_mpi_series (const char *version)
+{
+  g_auto (GStrv) parts = g_strsplit (version ? version : "", ".", 3);
+
+  if (g_strv_length (parts) < 2)
+    return NULL;
+  return g_strdup_printf ("%s.%s", parts[0], parts[1]);
+}
+
+static InfPlanCandidate
+candidate_of (const InfPeerInfo *info)
+{
+  return (InfPlanCandidate){
+    .id = info->id,
+    .name = info->name,
+    .is_self = info->is_self,
+    .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
+    .is_hosting = info->hosting,
+    .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
+    .slots_total = info->slots_total,
+    .slots_free = info->slots_free,
+    .memory_bytes = info->memory_bytes,
+    .load_milli = info->load_milli,
+    .arch = info->arch,
+    .open_mpi_version = info->open_mpi_version,
+    .price_ucredits = info->price_ucredits,
+    .rtt_us = info->rtt_us > 0 ? (gint64)info->rtt_us : -1,
+    .offers = (const char *const *)info->offers,
+    .internet = info->internet,
+  };
+}
+
+/* mpiexec runs in a sandbox too: what keeps this machine from hosting keeps it from launching. */
+static const char *
+launch_obstacle (const InfJobContext *context, const InfPeerInfo *self)
+{
+  if (context->obstacle)
+    return context->obstacle;
+  if (!self->open_mpi_version || !*self->open_mpi_version)
+    return "open-mpi: missing; run: sudo apt install openmpi-bin";
+  return NULL;
+}
+
+/**
+ * inf_job_planner_init:
+ * @planner: (out caller-allocates): to be cleared
+ * @context: the node's; outlives @planner
+ */
+void
+inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
+{
+  planner->context = context;
+  planner->peers = inf_gossip_list (context->gossip);
+  planner->self = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
+  planner->series = open_mpi_series (planner->self->open_mpi_version);
+  planner->balance_ucredits = inf_ledger_get_balance (context->ledger);
+  planner->n_candidates = planner->peers->len;
+  planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
+  for (guint i = 0; i < planner->n_candidates; i++)
+    planner->candidates[i] = candidate_of (planner->peers->pdata[i]);
+}
+
+void
+inf_job_planner_clear (InfJobPlanner *planner)
+{
+  g_clear_pointer (&planner->candidates, g_free);
+  g_clear_pointer (&planner->series, g_free);
+  g_clear_pointer (&planner->self, inf_peer_info_unref);
+  g_clear_pointer (&planner->peers, g_ptr_array_unref);
+}
+
+/**
+ * inf_job_planner_make_request:
+ * @planner: a planner
+ * @spec: what is to run
+ *
+ * Returns: what a plan has to satisfy; it borrows from both
+ */
+InfPlanRequest
+inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
+{
+  gboolean installed = spec->kind == INF_PROGRAM_INSTALLED;
+
+  return (InfPlanRequest){
+    .nodes = spec->nodes,
+    .slots_per_node = spec->slots,
+    .ranks = inf_job_spec_count_ranks (spec),
+    .hosts = (const char *const *)spec->hosts,
+    .excluded = (const char *const *)spec->excluded,
+    .memory_bytes = spec->memory_bytes,
+    .time_limit_us = (gint64)spec->time_limit_us,
+    .max_price_ucredits = spec->max_price_ucredits,
+    .balance_ucredits = planner->balance_ucredits,
+    .program = installed ? spec->program : NULL,
+    .arch = installed ? NULL : planner->self->arch,
+    .open_mpi_series = planner->series,
+    .internet = spec->internet,
+    .launch_obstacle = launch_obstacle (planner->context, planner->self),
+  };
+}
+
+/**
+ * inf_job_planner_plan:
+ * @context: the node's
+ * @spec: what is to run
+ *
+ * Returns: (transfer full): the plan with the peers as they are known now, if no other job waited
+ */
+InfPlan *
+inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfScheduleJob job = { .request = inf_job_planner_make_request (&planner, spec) };
+  g_autoptr (InfSchedule) schedule = inf_schedule_new (planner.candidates, planner.n_candidates);
+  return inf_schedule_place (schedule, &job);
+}
+
+/**
+ * inf_job_planner_fill_request:
+ * @context: the node's
+ * @job: a planned job
+ * @host: one of its hosts
+ * @request: (out): initialised; what to ask @host for
+ */
+void
+inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
+                              const InfJobHost *host, InfLeaseRequest *request)
+{
+  const InfJobSpec *spec = inf_job_get_spec ((InfJob *)job);
+  g_autoptr (InfPeerInfo) self
+      = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
+  gboolean installed = spec->kind == INF_PROGRAM_INSTALLED;
+
+  memcpy (request->job_id, inf_job_get_id (job), sizeof request->job_id);
+  request->slots = host->slots;
+  request->memory_bytes = spec->memory_bytes;
+  request->max_price_ucredits = host->price_ucredits;
+  request->duration_us = MIN ((gint64)spec->time_limit_us, INF_LEASE_MAX_DURATION_US);
+  request->program = installed ? g_strdup (spec->program) : NULL;
+  request->arch = installed ? NULL : g_strdup (self->arch);
+  request->open_mpi_series = open_mpi_series (self->open_mpi_version);
+  request->internet = g_strdup (spec->internet);
+}
+
+/**
+ * inf_job_planner_endpoint:
+ * @context: the node's
+ * @peer_id: a peer
+ * @ret_key: (out) (optional): its key; left alone when it is unknown
+ *
+ * Returns: (transfer full) (nullable): where it is; %NULL when gossip doesn't know it
+ */
+InfEndpoint *
+inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,
+                          InfPublicKey *ret_key)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, peer_id);
+
+  if (!info)
+    return NULL;
+  if (ret_key)
+    *ret_key = info->public_key;
+  return inf_endpoint_new (peer_id, (const char *const *)info->addresses);
+}

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "grid/inf-job-context.h"
+#include "grid/lease/inf-lease-request.h"
+#include "grid/submit/plan/inf-plan.h"
+
+G_BEGIN_DECLS
+
+/**
+ * InfJobPlanner:
+ * @candidates: (array length=n_candidates): every peer, this node among them
+ * @n_candidates: their number
+ *
+ * The grid and this node's account at one moment, as plans see them.
+ */
+typedef struct
+{
+  InfPlanCandidate *candidates;
+  guint n_candidates;
+
+  /*< private >*/
+  const InfJobContext *context;
+  GPtrArray *peers;
+  InfPeerInfo *self;
+  char *series;
+  guint64 balance_ucredits;
+} InfJobPlanner;
+
+void inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context);
+void inf_job_planner_clear (InfJobPlanner *planner);
+InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec);
+
+InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
+void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
+                                   const InfJobHost *host, InfLeaseRequest *request);
+InfEndpoint *inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,
+                                       InfPublicKey *ret_key);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfJobPlanner, inf_job_planner_clear)
+
+G_END_DECLS

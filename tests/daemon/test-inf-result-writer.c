@@ -1,0 +1,232 @@
+#include "common/inf-tree.h"
+#include "daemon/session/inf-result-writer.h"
+#include "discovery/files/inf-owner-files.h"
+#include "tests/grid/job/job-fixture.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+
+/* What hosts brought home becomes the job's result, whenever this node ends. */
+
+typedef struct
+{
+  char *dir;
+  InfStore *store;
+  InfJobStore *job_store;
+  InfResults *results;
+  InfResultWriter *writer;
+  InfOwnerFiles *owner_files;
+  InfJobKeeper keeper;
+} Fixture;
+
+/* As a node does it */
+static void
+start (Fixture *f)
+{
+  g_autofree char *objects = g_build_filename (f->dir, "objects", NULL);
+  g_autofree char *jobs = g_build_filename (f->dir, "jobs.db", NULL);
+  g_autofree char *results = g_build_filename (f->dir, "results", NULL);
+  g_autofree char *files = g_build_filename (f->dir, "files", NULL);
+  g_autoptr (GError) error = NULL;
+
+  f->store = inf_store_new (objects, &error);
+  g_assert_no_error (error);
+  f->job_store = inf_job_store_open (jobs, &error);
+  g_assert_no_error (error);
+  f->results = inf_results_new (results);
+  f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
+  f->owner_files = inf_owner_files_new (files, f->store);
+  f->keeper = inf_result_writer_get_keeper (f->writer);
+}
+
+static void
+forget_all (Fixture *f)
+{
+  g_clear_pointer (&f->owner_files, inf_owner_files_free);
+  g_clear_pointer (&f->writer, inf_result_writer_free);
+  g_clear_pointer (&f->results, inf_results_unref);
+  g_clear_pointer (&f->job_store, inf_job_store_unref);
+  g_clear_pointer (&f->store, inf_store_unref);
+}
+
+static void
+restart (Fixture *f)
+{
+  forget_all (f);
+  start (f);
+}
+
+static void
+set_up (Fixture *f, gconstpointer data)
+{
+  f->dir = g_dir_make_tmp ("infinity-outcomes-XXXXXX", NULL);
+  start (f);
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  forget_all (f);
+  g_assert_true (inf_tree_remove (f->dir, NULL));
+  g_free (f->dir);
+}
+
+static void
+bring_home (Fixture *f, InfJob *job, const char *name, const char *text)
+{
+  g_autofree char *path = g_build_filename (f->dir, "sum.txt", NULL);
+  InfPeerId id = job_fixture_peer (name);
+  g_autoptr (InfFileList) outputs = inf_file_list_new ();
+  InfListedFile *file = inf_file_list_add (outputs, "sum.txt", INF_LISTED_FILE);
+  g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
+  g_autoptr (GError) error = NULL;
+  InfObjectId object;
+  guint64 size_bytes;
+
+  g_assert_true (g_file_set_contents (path, text, -1, NULL));
+  inf_store_add_file (f->store, path, NULL, &object, &size_bytes, &error);
+  g_assert_no_error (error);
+  file->mode = 0644;
+  file->object.size_bytes = size_bytes;
+  memcpy (file->object.sha256, object.bytes, sizeof object.bytes);
+  g_assert_true (f->keeper.take (job, inf_job_get_host (job, &id), outputs, statement,
+                                 f->keeper.user_data, &error));
+  inf_store_unpin (f->store, &object);
+}
+
+static void
+on_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  *(GAsyncResult **)user_data = g_object_ref (result);
+}
+
+static gboolean
+keep (Fixture *f, InfJob *job, GError **error)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+
+  f->keeper.keep (job, g_task_new (NULL, NULL, on_kept, &result), f->keeper.user_data);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static void
+assert_result (Fixture *f, InfJob *job)
+{
+  g_autofree char *folder = inf_results_get_path (f->results, inf_job_get_name (job));
+  g_autofree char *path = g_build_filename (folder, "sum.txt", NULL);
+  g_autoptr (InfManifest) manifest = inf_results_load (f->results, inf_job_get_name (job), NULL);
+  g_autofree char *text = NULL;
+
+  g_assert_nonnull (manifest);
+  g_assert_cmpstr (manifest->state, ==, "done");
+  g_assert_true (g_file_get_contents (path, &text, NULL, NULL));
+  g_assert_cmpstr (text, ==, "42");
+}
+
+static void
+test_survives_in_every_state (Fixture *f, gconstpointer data)
+{
+  for (InfJobState state = INF_JOB_COLLECTING; state <= INF_JOB_KEEPING; state++)
+    {
+      g_auto (JobFixture) j;
+      g_autoptr (GError) error = NULL;
+      InfPeerId oak = job_fixture_peer ("oak"), ash = job_fixture_peer ("ash");
+
+      job_fixture_init (&j, 2, 0, FALSE);
+      job_fixture_advance (&j, INF_JOB_COLLECTING);
+      bring_home (f, j.job, "oak", "42");
+      job_fixture_advance (&j, state);
+      g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
+      restart (f);
+      job_fixture_restart (&j);
+      g_assert_true (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+      g_assert_false (f->keeper.has (j.job, inf_job_get_host (j.job, &ash), f->keeper.user_data));
+      job_fixture_tell (&j, INF_JOB_EVENT_RESTARTED, NULL);
+      job_fixture_advance (&j, INF_JOB_KEEPING);
+      keep (f, j.job, &error);
+      g_assert_no_error (error);
+      assert_result (f, j.job);
+      /* it ends once more, before it was written down that the result is there */
+      restart (f);
+      keep (f, j.job, &error);
+      g_assert_no_error (error);
+      assert_result (f, j.job);
+      g_assert_true (inf_results_remove (f->results, inf_job_get_name (j.job), NULL));
+    }
+}
+
+/* A file stands where results go, as a full disk would: the outputs wait for it to be gone. */
+static void
+test_what_can_not_be_written_is_not_lost (Fixture *f, gconstpointer data)
+{
+  g_autofree char *results = g_build_filename (f->dir, "results", NULL);
+  g_auto (JobFixture) j;
+  g_autoptr (GError) error = NULL;
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_COLLECTING);
+  bring_home (f, j.job, "oak", "42");
+  job_fixture_advance (&j, INF_JOB_KEEPING);
+  g_assert_true (g_file_set_contents (results, "", 0, NULL));
+  g_assert_false (keep (f, j.job, &error));
+  g_assert_nonnull (strstr (error->message, "the result of taskadd-1 can't be kept: "));
+  job_fixture_say (&j, INF_JOB_EVENT_KEEP_FAILED, NULL, INF_ERROR_FAILED, error->message);
+  g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
+  restart (f);
+  g_assert_cmpint (g_unlink (results), ==, 0);
+  job_fixture_tell (&j, INF_JOB_EVENT_KEEP_REQUESTED, NULL);
+  g_assert_true (keep (f, j.job, NULL));
+  assert_result (f, j.job);
+}
+
+/* Most programs that only print leave none. */
+static void
+test_no_outputs_are_kept_too (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+  InfPeerId oak = job_fixture_peer ("oak");
+  g_autoptr (InfFileList) none = inf_file_list_new ();
+  g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
+  g_autoptr (GError) error = NULL;
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_COLLECTING);
+  f->keeper.take (j.job, inf_job_get_host (j.job, &oak), none, statement, f->keeper.user_data,
+                  &error);
+  g_assert_no_error (error);
+  g_assert_true (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+  job_fixture_advance (&j, INF_JOB_KEEPING);
+  g_assert_true (keep (f, j.job, NULL));
+}
+
+/* What one attempt left is no part of what the next one did. */
+static void
+test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+  InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&j, 2, 1, FALSE);
+  job_fixture_advance (&j, INF_JOB_COLLECTING);
+  bring_home (f, j.job, "oak", "41");
+  job_fixture_tell (&j, INF_JOB_EVENT_HOST_DEAD, "ash");
+  job_fixture_tell (&j, INF_JOB_EVENT_SETTLED, "oak");
+  assert_state (&j, "planning");
+  job_fixture_plan (&j, "oak elm");
+  g_assert_false (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+}
+
+#define ADD(name, func) g_test_add ("/result-writer/" name, Fixture, NULL, set_up, func, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  ADD ("survives-in-every-state", test_survives_in_every_state);
+  ADD ("unwritten-is-not-lost", test_what_can_not_be_written_is_not_lost);
+  ADD ("no-outputs", test_no_outputs_are_kept_too);
+  ADD ("earlier-attempt", test_an_earlier_attempt_does_not_count);
+  return g_test_run ();
+}
