@@ -65,10 +65,3 @@ inf_job_context_unref (InfJobContext *context)
   if (context)
     g_atomic_rc_box_release_full (context, clear);
 }
-
-void
-inf_job_context_set_obstacle (InfJobContext *context, const char *obstacle)
-{
-  g_free ((char *)context->obstacle);
-  context->obstacle = g_strdup (obstacle);
-}

@@ -46,8 +46,6 @@ InfJobContext *inf_job_context_new (const InfJobContext *parts);
 InfJobContext *inf_job_context_ref (InfJobContext *context);
 void inf_job_context_unref (InfJobContext *context);
 
-void inf_job_context_set_obstacle (InfJobContext *context, const char *obstacle);
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobContext, inf_job_context_unref)
 
 G_END_DECLS

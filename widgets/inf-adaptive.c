@@ -205,12 +205,6 @@ inf_adaptive_init (InfAdaptive *self)
   gtk_widget_set_overflow (GTK_WIDGET (self), GTK_OVERFLOW_HIDDEN);
 }
 
-GtkWidget *
-inf_adaptive_get_child (InfAdaptive *self)
-{
-  return self->child;
-}
-
 void
 inf_adaptive_set_child (InfAdaptive *self, GtkWidget *child)
 {

@@ -147,12 +147,6 @@ inf_dht_replica_get_store (const InfDhtReplica *replica)
   return replica->store;
 }
 
-guint64
-inf_dht_replica_get_clock (const InfDhtReplica *replica)
-{
-  return replica->clock;
-}
-
 /* Returns: the write that must be on disk before this node says anything */
 guint64
 inf_dht_replica_get_safe_after (const InfDhtReplica *replica)

@@ -44,7 +44,6 @@ void inf_dht_replica_begin (InfDhtReplica *replica);
 
 const InfDhtEpoch *inf_dht_replica_get_epoch (const InfDhtReplica *replica);
 guint64 inf_dht_replica_get_store (const InfDhtReplica *replica);
-guint64 inf_dht_replica_get_clock (const InfDhtReplica *replica);
 guint64 inf_dht_replica_get_safe_after (const InfDhtReplica *replica);
 gboolean inf_dht_replica_is_owner (const InfDhtReplica *replica, guint shard);
 gboolean inf_dht_replica_is_ready (const InfDhtReplica *replica, guint shard);

@@ -553,12 +553,6 @@ inf_chat_stop (InfChat *chat)
   g_clear_pointer (&chat->store, inf_chat_store_close);
 }
 
-gboolean
-inf_chat_is_stopped (InfChat *chat)
-{
-  return chat->store == NULL;
-}
-
 InfJobContext *
 inf_chat_get_context (InfChat *chat)
 {

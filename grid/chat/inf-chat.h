@@ -23,7 +23,6 @@ InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, GError
 InfChat *inf_chat_ref (InfChat *chat);
 void inf_chat_unref (InfChat *chat);
 void inf_chat_stop (InfChat *chat);
-gboolean inf_chat_is_stopped (InfChat *chat);
 
 InfJobContext *inf_chat_get_context (InfChat *chat);
 InfMembership *inf_chat_get_membership (InfChat *chat);

@@ -6,19 +6,7 @@ static const char *const action_texts[] = {
   "settle",      "release",    "abandon",   "keep",         "finished",
 };
 
-static const char *const event_texts[] = {
-  "submitted",     "restarted",      "node-stops",    "cancel-requested", "hosts-found",
-  "hosts-missing", "tick",           "planned",       "plan-impossible",  "program-unfit",
-  "leased",        "lease-refused",  "staged",        "stage-failed",     "checked",
-  "check-failed",  "launched",       "launch-failed", "program-exited",   "terminated",
-  "progress",      "moved",          "held-up",       "summary",          "spent",
-  "host-dead",     "link-lost",      "host-stopped",  "credits-out",      "node-failed",
-  "collected",     "collect-failed", "settled",       "settle-failed",    "kept",
-  "keep-failed",   "keep-requested",
-};
-
 G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);
-G_STATIC_ASSERT (G_N_ELEMENTS (event_texts) == INF_JOB_N_EVENTS);
 
 /**
  * inf_job_action_new:
@@ -52,11 +40,4 @@ inf_job_action_type_to_text (InfJobActionType type)
 {
   g_return_val_if_fail ((guint)type < G_N_ELEMENTS (action_texts), NULL);
   return action_texts[type];
-}
-
-const char *
-inf_job_event_type_to_text (InfJobEventType type)
-{
-  g_return_val_if_fail ((guint)type < G_N_ELEMENTS (event_texts), NULL);
-  return event_texts[type];
 }

@@ -195,7 +195,6 @@ InfJobAction *inf_job_action_new (InfJobActionType type, guint round);
 void inf_job_action_free (InfJobAction *action);
 
 const char *inf_job_action_type_to_text (InfJobActionType type);
-const char *inf_job_event_type_to_text (InfJobEventType type);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobAction, inf_job_action_free)
 

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-G_DEFINE_BOXED_TYPE (InfJobSpec, inf_job_spec, inf_job_spec_ref, inf_job_spec_unref)
-
 const char *const inf_job_spec_former_types[] = {
   "(ys(ayt)asa(ssayt)asssuutttubs)", /* no dictionary */
   "(ys(ayt)asa(ssayt)asssuutttub)",  /* nor internet */

@@ -150,9 +150,6 @@ typedef struct
   gatomicrefcount ref_count;
 } InfJobSpec;
 
-#define INF_TYPE_JOB_SPEC (inf_job_spec_get_type ())
-GType inf_job_spec_get_type (void);
-
 InfJobSpec *inf_job_spec_new (InfProgramKind kind, const char *program);
 InfJobSpec *inf_job_spec_ref (InfJobSpec *spec);
 void inf_job_spec_unref (InfJobSpec *spec);

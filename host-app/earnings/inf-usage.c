@@ -210,12 +210,6 @@ inf_usage_get_series (InfUsage *self, InfUsageKind kind)
   return self->series[kind];
 }
 
-InfUsageRange
-inf_usage_get_range (InfUsage *self)
-{
-  return self->range;
-}
-
 gint64
 inf_usage_get_window_us (InfUsage *self)
 {

@@ -38,7 +38,6 @@ G_DECLARE_FINAL_TYPE (InfUsage, inf_usage, INF, USAGE, GObject)
 InfUsage *inf_usage_new (InfService *service);
 
 InfSeries *inf_usage_get_series (InfUsage *self, InfUsageKind kind);
-InfUsageRange inf_usage_get_range (InfUsage *self);
 gint64 inf_usage_get_window_us (InfUsage *self);
 guint64 inf_usage_get_memory_total (InfUsage *self);
 

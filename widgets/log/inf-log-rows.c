@@ -526,12 +526,6 @@ inf_log_rows_init (InfLogRows *self)
   inf_log_rows_init_selection (self);
 }
 
-gboolean
-inf_log_rows_is_following (InfLogRows *self)
-{
-  return self->is_following;
-}
-
 /**
  * inf_log_rows_set_log:
  * @self: rows

@@ -10,7 +10,6 @@ G_BEGIN_DECLS
 
 G_DECLARE_FINAL_TYPE (InfLogRows, inf_log_rows, INF, LOG_ROWS, GtkWidget)
 
-gboolean inf_log_rows_is_following (InfLogRows *self);
 gboolean inf_log_rows_get_selection (InfLogRows *self, guint64 *ret_first, guint64 *ret_end);
 
 void inf_log_rows_set_log (InfLogRows *self, InfLogLines *lines, InfLogSearch *search);

@@ -32,7 +32,6 @@ struct _InfPeerGraph
   InfPeerList *list;
   Node nodes[MAX_PEERS + 1]; /* the first is the middle */
   guint n_nodes;
-  char *summary;
   guint update_id;
 };
 
@@ -105,7 +104,7 @@ static void
 summarize (InfPeerGraph *self)
 {
   guint n_neighbours = self->n_nodes ? self->n_nodes - 1 : 0;
-  GString *summary = g_string_new (NULL);
+  g_autoptr (GString) summary = g_string_new (NULL);
 
   g_string_append_printf (summary, ngettext ("%u neighbour", "%u neighbours", n_neighbours),
                           n_neighbours);
@@ -115,10 +114,8 @@ summarize (InfPeerGraph *self)
       g_string_append_printf (summary, "%s %s %s", i == 1 ? ":" : ",",
                               inf_peer_item_get_facts (self->nodes[i].item)->name, trip);
     }
-  g_free (self->summary);
-  self->summary = g_string_free (summary, FALSE);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                  self->summary, -1);
+                                  summary->str, -1);
 }
 
 static gboolean
@@ -281,7 +278,6 @@ inf_peer_graph_dispose (GObject *object)
   g_clear_handle_id (&self->update_id, g_source_remove);
   clear_nodes (self);
   g_clear_object (&self->list);
-  g_clear_pointer (&self->summary, g_free);
   G_OBJECT_CLASS (inf_peer_graph_parent_class)->dispose (object);
 }
 
@@ -318,11 +314,4 @@ inf_peer_graph_set_list (InfPeerGraph *self, InfPeerList *list)
   g_return_if_fail (!self->list);
 
   self->list = g_object_ref (list);
-}
-
-/* Returns: (nullable): what it shows, in words */
-const char *
-inf_peer_graph_get_summary (InfPeerGraph *self)
-{
-  return self->summary;
 }

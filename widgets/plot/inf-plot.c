@@ -274,18 +274,6 @@ inf_plot_new (void)
 }
 
 /**
- * inf_plot_get_summary:
- * @self: a plot
- *
- * Returns: (nullable): what it shows, in words, as a screen reader says it
- */
-const char *
-inf_plot_get_summary (InfPlot *self)
-{
-  return self->summary;
-}
-
-/**
  * inf_plot_set_series:
  * @self: a plot
  * @series: (nullable): what to draw; followed from now on

@@ -31,8 +31,6 @@ G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
 
 GtkWidget *inf_plot_new (void);
 
-const char *inf_plot_get_summary (InfPlot *self);
-
 void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
 void inf_plot_set_window (InfPlot *self, gint64 window_us);
 void inf_plot_set_label (InfPlot *self, const char *label);

@@ -78,12 +78,6 @@ inf_series_new (guint capacity)
 }
 
 guint
-inf_series_get_capacity (InfSeries *self)
-{
-  return self->capacity;
-}
-
-guint
 inf_series_get_length (InfSeries *self)
 {
   return self->length;

@@ -10,7 +10,6 @@ G_DECLARE_FINAL_TYPE (InfSeries, inf_series, INF, SERIES, GObject)
 
 InfSeries *inf_series_new (guint capacity);
 
-guint inf_series_get_capacity (InfSeries *self);
 guint inf_series_get_length (InfSeries *self);
 double inf_series_get_value (InfSeries *self, guint index);
 gint64 inf_series_get_time (InfSeries *self, guint index);

@@ -1,7 +1,5 @@
 #include "discovery/gossip/message/inf-peer-info.h"
 
-G_DEFINE_BOXED_TYPE (InfPeerInfo, inf_peer_info, inf_peer_info_ref, inf_peer_info_unref)
-
 /**
  * inf_peer_state_to_text:
  * @state: a state

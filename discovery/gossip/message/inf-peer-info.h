@@ -77,8 +77,6 @@ typedef struct
   guint16 loss_permille;
 } InfNeighbour;
 
-#define INF_PEER_TYPE_INFO (inf_peer_info_get_type ())
-
 /**
  * InfPeerInfo:
  * @id: the peer
@@ -164,8 +162,6 @@ typedef struct
   /*< private >*/
   gatomicrefcount ref_count;
 } InfPeerInfo;
-
-GType inf_peer_info_get_type (void);
 
 InfPeerInfo *inf_peer_info_new (void);
 InfPeerInfo *inf_peer_info_copy (const InfPeerInfo *info);
