@@ -41,3 +41,14 @@ inf_job_action_type_to_text (InfJobActionType type)
   g_return_val_if_fail ((guint)type < G_N_ELEMENTS (action_texts), NULL);
   return action_texts[type];
 }
+
+/**
+ * inf_job_event_code_for:
+ *
+ * Returns: the code of @error; %INF_ERROR_FAILED if it is of another domain
+ */
+InfError
+inf_job_event_code_for (const GError *error)
+{
+  return error->domain == INF_ERROR ? (InfError)error->code : INF_ERROR_FAILED;
+}

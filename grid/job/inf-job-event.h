@@ -194,6 +194,7 @@ typedef struct
 InfJobAction *inf_job_action_new (InfJobActionType type, guint round);
 void inf_job_action_free (InfJobAction *action);
 
+InfError inf_job_event_code_for (const GError *error);
 const char *inf_job_action_type_to_text (InfJobActionType type);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobAction, inf_job_action_free)

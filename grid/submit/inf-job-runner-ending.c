@@ -61,7 +61,7 @@ collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
     .type = INF_JOB_EVENT_COLLECT_FAILED,
     .round = answer->round,
     .host = &answer->host,
-    .code = inf_job_runner_error_code (error),
+    .code = inf_job_event_code_for (error),
     .text = error->message,
     /* once there is a list, what goes wrong may be this machine's disk */
     .flag = !inf_lease_client_get_statement (client),

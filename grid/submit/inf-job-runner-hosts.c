@@ -415,7 +415,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
         stage_one (self, answer->round, hosts->pdata[i]);
       if (!self->staged)
         {
-          event.code = inf_job_runner_error_code (error);
+          event.code = inf_job_event_code_for (error);
           event.text = error->message;
           inf_job_runner_handle (self, &event);
         }
@@ -483,7 +483,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
         .type = INF_JOB_EVENT_CHECK_FAILED,
         .round = answer->round,
         .host = &answer->host,
-        .code = inf_job_runner_error_code (error),
+        .code = inf_job_event_code_for (error),
         .text = error->message,
         .flag = tell_hosts_apart (answer, error),
       };

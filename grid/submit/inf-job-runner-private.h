@@ -1,28 +1,12 @@
 #pragma once
 
-#include "grid/net/inf-job-net.h"
-#include "grid/submit/inf-job-launcher.h"
-#include "grid/submit/inf-job-log.h"
+#include "grid/submit/inf-job-program.h"
 #include "grid/submit/inf-job-runner.h"
 #include "grid/submit/inf-job-stager.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-plan.h"
 
 G_BEGIN_DECLS
-
-typedef struct _InfJobStop InfJobStop;
-
-/**
- * InfJobNews:
- *
- * What there is to tell of a job. A program may print a million lines: who listens hears of them
- * ten times a second, and of each new state at once.
- */
-typedef enum
-{
-  INF_JOB_NEWS_CHANGED = 1 << 0,
-  INF_JOB_NEWS_LOG = 1 << 1,
-} InfJobNews;
 
 struct _InfJobRunner
 {
@@ -31,6 +15,8 @@ struct _InfJobRunner
   InfJobContext *context;
   InfJob *job;
   InfJobKeeper keeper;
+  InfJobNews *news;
+  InfJobProgram *program;
 
   guint timer;
   GPtrArray *waiting_actions; /* of InfJobAction: taken once the job is in its store */
@@ -39,13 +25,6 @@ struct _InfJobRunner
   gboolean is_disk_full; /* as the job has said */
   gboolean is_flushing;
   gboolean must_flush_again;
-  InfJobLog *log;
-  InfJobStdin *in; /* NULL: the program reads nothing */
-  char *said[2]; /* by the program and not told yet: its last progress, its last summary; or NULL */
-  double said_fraction;
-  guint news_timer; /* above 0 for a while after something was told */
-  guint news;       /* of InfJobNews: what is told next */
-  InfJobState told_state;
   gboolean is_at_rest; /* nothing happens to the job any more in this run of the node */
   guint restart_timer; /* above 0 while a restarted job waits for its hosts to be known again */
 
@@ -53,23 +32,12 @@ struct _InfJobRunner
   InfPlan *plan;
   GHashTable *clients; /* InfPeerId → InfLeaseClient */
   GCancellable *cancellable;
-  char *work_dir;
   InfCopy *hashing; /* of the program and the inputs here; NULL without */
   guint hashing_timer;
   guint64 hashed_bytes;
   InfStagedFiles *staged;  /* what hosts fetch from here; NULL before it is hashed */
   GPtrArray *participants; /* of InfLeaseParticipant, the launcher's first */
-  InfJobLauncher *launcher;
-  InfJobSeat *seat;
   gboolean needs_mpi;
-  gboolean launcher_is_ready;
-  gboolean launch_is_wanted;
-  gboolean program_is_running;
-  gboolean is_stopping;
-  InfJobStop *stop; /* the order to stop the program that is being carried out; else NULL */
-  guint n_daemons;
-  guint n_terminating;      /* hosts on which the program was asked to end, and is waited for */
-  gboolean has_lost_daemon; /* a host ended it, or is gone */
 };
 
 /* What an answer needs to find its way back: kept over the asynchronous call. */
@@ -83,10 +51,7 @@ typedef struct
 InfJobAnswer *inf_job_answer_new (InfJobRunner *runner, guint round, const InfPeerId *host);
 void inf_job_answer_free (InfJobAnswer *answer);
 
-InfError inf_job_runner_error_code (const GError *error);
 void inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event);
-void inf_job_runner_tell (InfJobRunner *runner, InfJobNews news);
-void inf_job_runner_take_said (InfJobRunner *runner);
 void inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError *error);
 InfLeaseClient *inf_job_runner_get_client (InfJobRunner *runner, const InfPeerId *host);
 InfLeaseClient *inf_job_runner_need_client (InfJobRunner *runner, const InfJobHost *host);
@@ -115,13 +80,5 @@ void inf_job_runner_settle (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_release (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_abandon (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_keep (InfJobRunner *runner, const InfJobAction *action);
-
-/* inf-job-runner-program.c: the program and its launcher */
-void inf_job_runner_prepare_launcher (InfJobRunner *runner);
-void inf_job_runner_launch (InfJobRunner *runner, const InfJobAction *action);
-void inf_job_runner_terminate (InfJobRunner *runner, const InfJobAction *action);
-void inf_job_runner_stop_program (InfJobRunner *runner, const InfJobAction *action);
-void inf_job_runner_drop_launcher (InfJobRunner *runner);
-void inf_job_runner_forget_stop (InfJobRunner *runner);
 
 G_END_DECLS

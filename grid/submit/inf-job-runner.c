@@ -4,17 +4,11 @@
 #include "common/inf-error.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
-#include <errno.h>
-#include <glib/gstdio.h>
-#include <string.h>
-
 /* The driver of one job: feeds the core with events, writes the job to its store before the
  * actions that come of them, and arms the timer for the core's next deadline. */
 
 #define STORE_RETRY_S 2
 #define DISK_LOOK_MS 1000
-/* Ten times a second is more than anybody reads. */
-#define NEWS_INTERVAL_MS 100
 /* A restarted node hears of its peers again within a second or two. */
 #define RESTART_PATIENCE_S 5
 
@@ -33,8 +27,7 @@ static guint signals[N_SIGNALS];
 static void
 begin_round (InfJobRunner *self)
 {
-  inf_job_runner_forget_stop (self);
-  inf_job_runner_drop_launcher (self);
+  inf_job_program_reset (self->program);
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   self->cancellable = g_cancellable_new ();
@@ -42,9 +35,6 @@ begin_round (InfJobRunner *self)
   g_hash_table_remove_all (self->clients);
   g_clear_pointer (&self->staged, inf_staged_files_free);
   g_clear_pointer (&self->participants, g_ptr_array_unref);
-  self->is_stopping = self->program_is_running = FALSE;
-  self->n_daemons = self->n_terminating = 0;
-  self->has_lost_daemon = FALSE;
 }
 
 static void
@@ -56,16 +46,13 @@ inf_job_runner_finalize (GObject *object)
   g_clear_handle_id (&self->store_timer, g_source_remove);
   g_clear_handle_id (&self->disk_timer, g_source_remove);
   g_clear_handle_id (&self->restart_timer, g_source_remove);
-  g_clear_handle_id (&self->news_timer, g_source_remove);
-  g_free (self->said[0]);
-  g_free (self->said[1]);
   begin_round (self);
   g_clear_pointer (&self->plan, inf_plan_unref);
   g_ptr_array_unref (self->waiting_actions);
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->clients, g_hash_table_unref);
-  g_clear_pointer (&self->log, inf_job_log_close);
-  g_clear_pointer (&self->in, inf_job_stdin_free);
+  inf_job_program_free (self->program);
+  inf_job_news_free (self->news);
   g_clear_pointer (&self->job, inf_job_unref);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_job_runner_parent_class)->finalize (object);
@@ -98,6 +85,43 @@ inf_job_runner_init (InfJobRunner *self)
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
 }
 
+static void
+announce_news (gpointer owner, InfJobNewsKind kinds)
+{
+  if (kinds & INF_JOB_NEWS_CHANGED)
+    g_signal_emit (owner, signals[SIGNAL_CHANGED], 0);
+  if (kinds & INF_JOB_NEWS_LOG)
+    g_signal_emit (owner, signals[SIGNAL_LOG_GREW], 0);
+}
+
+static void
+handle_event (gpointer owner, const InfJobEvent *event)
+{
+  inf_job_runner_handle (owner, event);
+}
+
+static InfLeaseClient *
+get_client (gpointer owner, const InfPeerId *host)
+{
+  return inf_job_runner_get_client (owner, host);
+}
+
+static InfLeaseClient *
+need_client (gpointer owner, const InfJobHost *host)
+{
+  return inf_job_runner_need_client (owner, host);
+}
+
+static GCancellable *
+get_cancellable (gpointer owner)
+{
+  return INF_JOB_RUNNER (owner)->cancellable;
+}
+
+static const InfJobNewsFuncs news_funcs = { announce_news, handle_event };
+static const InfJobProgramFuncs program_funcs
+    = { handle_event, get_client, need_client, get_cancellable };
+
 /**
  * inf_job_runner_new:
  * @context: what it works with
@@ -114,6 +138,8 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobKeeper *kee
   self->context = inf_job_context_ref (context);
   self->job = inf_job_ref (job);
   self->keeper = *keeper;
+  self->news = inf_job_news_new (job, &news_funcs, G_OBJECT (self));
+  self->program = inf_job_program_new (context, job, self->news, &program_funcs, G_OBJECT (self));
   return self;
 }
 
@@ -125,8 +151,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobKeeper *kee
 void
 inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in)
 {
-  g_clear_pointer (&runner->in, inf_job_stdin_free);
-  runner->in = in;
+  inf_job_program_take_stdin (runner->program, in);
 }
 
 InfJob *
@@ -138,7 +163,7 @@ inf_job_runner_get_job (InfJobRunner *runner)
 guint64
 inf_job_runner_get_log_size_bytes (InfJobRunner *runner)
 {
-  return runner->log ? inf_job_log_get_size_bytes (runner->log) : 0;
+  return inf_job_program_get_log_size_bytes (runner->program);
 }
 
 char *
@@ -168,13 +193,6 @@ inf_job_answer_free (InfJobAnswer *answer)
   g_free (answer);
 }
 
-/* Errors of GLib have numbers of their own. */
-InfError
-inf_job_runner_error_code (const GError *error)
-{
-  return error->domain == INF_ERROR ? (InfError)error->code : INF_ERROR_FAILED;
-}
-
 /* Tells the core what came of an action, and frees nothing. */
 void
 inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError *error)
@@ -183,7 +201,7 @@ inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError 
 
   if (error)
     {
-      event.code = inf_job_runner_error_code (error);
+      event.code = inf_job_event_code_for (error);
       event.text = error->message;
     }
   inf_job_runner_handle (answer->runner, &event);
@@ -196,11 +214,11 @@ inf_job_runner_get_client (InfJobRunner *runner, const InfPeerId *host)
 }
 
 static void
-finish (InfJobRunner *self)
+finish_job (InfJobRunner *self)
 {
-  inf_job_runner_drop_launcher (self);
+  inf_job_program_drop_launcher (self->program);
   /* who writes into a pipe learns that nobody reads any more */
-  g_clear_pointer (&self->in, inf_job_stdin_free);
+  inf_job_program_take_stdin (self->program, NULL);
   g_clear_pointer (&self->staged, inf_staged_files_free);
   g_cancellable_cancel (self->cancellable);
   g_clear_handle_id (&self->timer, g_source_remove);
@@ -224,11 +242,11 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_stage (self, action);
       break;
     case INF_JOB_ACTION_CHECK:
-      inf_job_runner_prepare_launcher (self);
+      inf_job_program_prepare (self->program, self->participants, self->needs_mpi);
       inf_job_runner_check (self, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
-      inf_job_runner_launch (self, action);
+      inf_job_program_launch (self->program);
       break;
     case INF_JOB_ACTION_START_METER:
       inf_job_runner_start_meter (self, action);
@@ -237,10 +255,10 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_stop_meter (self, action);
       break;
     case INF_JOB_ACTION_TERMINATE:
-      inf_job_runner_terminate (self, action);
+      inf_job_program_terminate (self->program, action);
       break;
     case INF_JOB_ACTION_STOP_PROGRAM:
-      inf_job_runner_stop_program (self, action);
+      inf_job_program_stop (self->program);
       break;
     case INF_JOB_ACTION_COLLECT:
       inf_job_runner_collect (self, action);
@@ -260,7 +278,7 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_keep (self, action);
       break;
     case INF_JOB_ACTION_FINISHED:
-      finish (self);
+      finish_job (self);
       break;
     }
 }
@@ -288,7 +306,7 @@ arm_timer (InfJobRunner *self)
   self->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, self);
 }
 
-static void flush (InfJobRunner *self);
+static void store_and_act (InfJobRunner *self);
 
 static gboolean
 on_store_timer (gpointer user_data)
@@ -296,12 +314,12 @@ on_store_timer (gpointer user_data)
   g_autoptr (InfJobRunner) self = g_object_ref (user_data);
 
   self->store_timer = 0;
-  flush (self);
+  store_and_act (self);
   return G_SOURCE_REMOVE;
 }
 
 static gboolean
-store (InfJobRunner *self)
+store_job (InfJobRunner *self)
 {
   g_autoptr (GError) error = NULL;
 
@@ -329,7 +347,7 @@ take_waiting_actions (InfJobRunner *self)
  * Actions are taken in the order in which they were given: those that come of one that is being
  * taken, a payment that can't be made for example, wait for the others. */
 static void
-flush (InfJobRunner *self)
+store_and_act (InfJobRunner *self)
 {
   if (self->is_flushing)
     {
@@ -340,7 +358,7 @@ flush (InfJobRunner *self)
   do
     {
       self->must_flush_again = FALSE;
-      if (!store (self))
+      if (!store_job (self))
         break;
       take_waiting_actions (self);
     }
@@ -357,55 +375,6 @@ is_worth_storing (InfJobEventType type)
   return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_MOVED
          && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
          && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_HELD_UP;
-}
-
-static void
-emit_news (InfJobRunner *self)
-{
-  guint news = self->news;
-
-  self->news = 0;
-  if (news & INF_JOB_NEWS_CHANGED)
-    g_signal_emit (self, signals[SIGNAL_CHANGED], 0);
-  if (news & INF_JOB_NEWS_LOG)
-    g_signal_emit (self, signals[SIGNAL_LOG_GREW], 0);
-}
-
-static gboolean
-on_news_timer (gpointer user_data)
-{
-  g_autoptr (InfJobRunner) self = g_object_ref (user_data);
-
-  inf_job_runner_take_said (self);
-  if (self->news == 0)
-    {
-      self->news_timer = 0;
-      return G_SOURCE_REMOVE;
-    }
-  emit_news (self);
-  return G_SOURCE_CONTINUE;
-}
-
-/**
- * inf_job_runner_tell:
- * @runner: a runner
- * @news: what there is to tell
- *
- * Tells whoever listens, now or a moment later.
- */
-void
-inf_job_runner_tell (InfJobRunner *runner, InfJobNews news)
-{
-  InfJobState state = inf_job_get_state (runner->job);
-  gboolean is_quiet = runner->news_timer == 0;
-
-  runner->news |= news;
-  if (is_quiet)
-    runner->news_timer = g_timeout_add (NEWS_INTERVAL_MS, on_news_timer, runner);
-  if (!is_quiet && state == runner->told_state)
-    return;
-  runner->told_state = state;
-  emit_news (runner);
 }
 
 /* Nothing is said to a host before the disk has what it rests on. */
@@ -465,74 +434,18 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   g_ptr_array_extend_and_steal (runner->waiting_actions, g_steal_pointer (&actions));
   arm_timer (runner);
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
-    flush (runner);
+    store_and_act (runner);
   InfJobState after = inf_job_get_state (runner->job);
   if (after != INF_JOB_QUEUED && runner->disk_timer == 0)
     runner->disk_timer = g_timeout_add (DISK_LOOK_MS, on_disk_timer, runner);
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     g_signal_emit_by_name (runner, "slots-changed");
-  inf_job_runner_tell (runner, INF_JOB_NEWS_CHANGED);
-}
-
-/* Of what the program says, the last counts. */
-static void
-on_line (const InfProgressLine *line, gpointer user_data)
-{
-  InfJobRunner *self = user_data;
-  gboolean is_step = line->kind == INF_PROGRESS_STEP;
-
-  if (line->kind == INF_PROGRESS_PLAIN)
-    return;
-  g_free (self->said[is_step ? 0 : 1]);
-  self->said[is_step ? 0 : 1] = g_strdup (line->text ? line->text : "");
-  if (is_step)
-    self->said_fraction = line->fraction;
-  if (self->news_timer == 0)
-    self->news_timer = g_timeout_add (NEWS_INTERVAL_MS, on_news_timer, self);
-}
-
-/**
- * inf_job_runner_take_said:
- * @runner: a runner
- *
- * Hands what its program said since the last time to the core: now and then, and before the
- * program's end.
- */
-void
-inf_job_runner_take_said (InfJobRunner *runner)
-{
-  g_autofree char *step = g_steal_pointer (&runner->said[0]);
-  g_autofree char *summary = g_steal_pointer (&runner->said[1]);
-  InfJobEvent progress
-      = { .type = INF_JOB_EVENT_PROGRESS, .text = step, .fraction = runner->said_fraction };
-  InfJobEvent end = { .type = INF_JOB_EVENT_SUMMARY, .text = summary };
-
-  if (step)
-    inf_job_runner_handle (runner, &progress);
-  if (summary)
-    inf_job_runner_handle (runner, &end);
-}
-
-static gboolean
-open_log (InfJobRunner *self, GError **error)
-{
-  g_autofree char *path = inf_job_runner_dup_log_path (self->context, self->job);
-  g_autofree char *dir = g_path_get_dirname (path);
-
-  if (g_mkdir_with_parents (dir, 0700) != 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", dir, g_strerror (errno));
-      return FALSE;
-    }
-  self->log = inf_job_log_open (path, on_line, self, error);
-  if (self->log)
-    inf_job_set_log_path (self->job, path);
-  return self->log != NULL;
+  inf_job_news_add (runner->news, INF_JOB_NEWS_CHANGED);
 }
 
 static void
-begin (InfJobRunner *self, InfJobEventType type)
+begin_job (InfJobRunner *self, InfJobEventType type)
 {
   InfJobEvent event = { .type = type };
 
@@ -546,7 +459,7 @@ on_restart_timer (gpointer user_data)
   InfJobRunner *self = user_data;
 
   self->restart_timer = 0;
-  begin (self, INF_JOB_EVENT_RESTARTED);
+  begin_job (self, INF_JOB_EVENT_RESTARTED);
   return G_SOURCE_REMOVE;
 }
 
@@ -585,12 +498,13 @@ void
 inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type)
 {
   g_autoptr (GError) error = NULL;
+  g_autofree char *path = inf_job_runner_dup_log_path (runner->context, runner->job);
 
-  if (!open_log (runner, &error))
+  if (!inf_job_program_open_log (runner->program, path, &error))
     g_warning ("job %s has no log: %s", inf_job_get_name (runner->job), error->message);
   if (type != INF_JOB_EVENT_RESTARTED || inf_job_get_state (runner->job) == INF_JOB_KEEPING
       || are_hosts_known (runner))
-    begin (runner, type);
+    begin_job (runner, type);
   else
     runner->restart_timer = g_timeout_add_seconds (RESTART_PATIENCE_S, on_restart_timer, runner);
 }
@@ -601,7 +515,7 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
   InfJobEvent event = { .type = INF_JOB_EVENT_CANCEL_REQUESTED, .text = reason };
 
   if (runner->restart_timer > 0)
-    begin (runner, INF_JOB_EVENT_RESTARTED);
+    begin_job (runner, INF_JOB_EVENT_RESTARTED);
   /* What is under way is given up; a program that runs, and what the end of the job takes, are not.
    */
   if (inf_job_get_state (runner->job) < INF_JOB_RUNNING)
@@ -654,7 +568,7 @@ inf_job_runner_rest (InfJobRunner *runner)
   g_clear_handle_id (&runner->timer, g_source_remove);
   g_clear_handle_id (&runner->store_timer, g_source_remove);
   g_clear_handle_id (&runner->restart_timer, g_source_remove);
-  g_clear_handle_id (&runner->news_timer, g_source_remove);
+  inf_job_news_pause (runner->news);
   inf_job_runner_forget_hashing (runner);
   g_cancellable_cancel (runner->cancellable);
 }
@@ -663,7 +577,7 @@ void
 inf_job_runner_hosts_changed (InfJobRunner *runner)
 {
   if (runner->restart_timer > 0 && are_hosts_known (runner))
-    begin (runner, INF_JOB_EVENT_RESTARTED);
+    begin_job (runner, INF_JOB_EVENT_RESTARTED);
 }
 
 /**

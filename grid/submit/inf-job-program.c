@@ -1,24 +1,165 @@
-#include "grid/submit/inf-job-runner-private.h"
+#include "grid/submit/inf-job-program.h"
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/lease/inf-job-messages.h"
+#include "grid/net/inf-job-net.h"
+#include "grid/submit/inf-job-launcher.h"
 
+#include <errno.h>
 #include <glib/gstdio.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
 
-/* What a job's driver does with the program: the launcher, mpiexec's daemon on each host, the end.
- */
-
-/* What a host's exec channel says when the daemon did not end by itself: see inf-host-exec.c */
+/* What a host's exec channel says when the daemon did not end by itself. */
 #define NO_EXIT_STATUS (-1)
 
-static void run_program (InfJobRunner *self);
+typedef struct _Stop Stop;
+
+struct _InfJobProgram
+{
+  InfJobContext *context;
+  InfJob *job;
+  InfJobNews *news;
+  const InfJobProgramFuncs *funcs;
+  GObject *owner;
+  InfJobLog *log;  /* NULL if it could not be opened */
+  InfJobStdin *in; /* NULL: the program reads nothing */
+
+  /* of the present round */
+  char *work_dir;
+  InfJobLauncher *launcher;
+  InfJobSeat *seat;
+  gboolean needs_mpi;
+  gboolean launcher_is_ready;
+  gboolean launch_is_wanted;
+  gboolean is_running;
+  gboolean is_stopping;
+  Stop *stop; /* NULL unless an order to stop is being carried out */
+  guint n_daemons;
+  guint n_terminating;      /* hosts on which the program was asked to end, and is waited for */
+  gboolean has_lost_daemon; /* a host ended it, or is gone */
+};
+
+/* Kept over an asynchronous call, which may outlast its round. */
+typedef struct
+{
+  InfJobProgram *program;
+  guint round;
+  InfPeerId host;
+} Answer;
+
+static void run_program (InfJobProgram *self);
+
+/**
+ * inf_job_program_new:
+ * @context: borrowed from @owner, as @job and @news are
+ * @funcs: static
+ * @owner: is passed to @funcs, and frees the result when it is finalized. Every call under way
+ *   holds a reference to it
+ */
+InfJobProgram *
+inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNews *news,
+                     const InfJobProgramFuncs *funcs, GObject *owner)
+{
+  InfJobProgram *self = g_new0 (InfJobProgram, 1);
+
+  self->context = context;
+  self->job = job;
+  self->news = news;
+  self->funcs = funcs;
+  self->owner = owner;
+  return self;
+}
+
+void
+inf_job_program_free (InfJobProgram *self)
+{
+  inf_job_program_reset (self);
+  g_clear_pointer (&self->log, inf_job_log_close);
+  g_clear_pointer (&self->in, inf_job_stdin_free);
+  g_free (self);
+}
+
+guint64
+inf_job_program_get_log_size_bytes (InfJobProgram *self)
+{
+  return self->log ? inf_job_log_get_size_bytes (self->log) : 0;
+}
+
+static void
+on_line (const InfProgressLine *line, gpointer user_data)
+{
+  inf_job_news_add_line (user_data, line);
+}
+
+/**
+ * inf_job_program_open_log:
+ * @path: where the program's output goes; its folder is made
+ * @error: why not; the program can still run
+ */
+gboolean
+inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (path);
+
+  if (g_mkdir_with_parents (dir, 0700) != 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", dir, g_strerror (errno));
+      return FALSE;
+    }
+  self->log = inf_job_log_open (path, on_line, self->news, error);
+  if (self->log)
+    inf_job_set_log_path (self->job, path);
+  return self->log != NULL;
+}
+
+/**
+ * inf_job_program_take_stdin:
+ * @in: (nullable) (transfer full): replaces the standard input, which is closed
+ */
+void
+inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in)
+{
+  g_clear_pointer (&self->in, inf_job_stdin_free);
+  self->in = in;
+}
+
+static InfJobProgram *
+hold_owner (InfJobProgram *self)
+{
+  g_object_ref (self->owner);
+  return self;
+}
+
+static Answer *
+answer_new (InfJobProgram *self, guint round, const InfPeerId *host)
+{
+  Answer *answer = g_new0 (Answer, 1);
+
+  answer->program = hold_owner (self);
+  answer->round = round;
+  if (host)
+    answer->host = *host;
+  return answer;
+}
+
+static void
+answer_free (Answer *answer)
+{
+  g_object_unref (answer->program->owner);
+  g_free (answer);
+}
+
+static void
+report_event (InfJobProgram *self, const InfJobEvent *event)
+{
+  self->funcs->handle (self->owner, event);
+}
 
 static const InfJobHost *
-host_by_index (InfJobRunner *self, guint index)
+host_by_index (InfJobProgram *self, guint index)
 {
   GPtrArray *hosts = inf_job_get_hosts (self->job);
 
@@ -31,12 +172,11 @@ host_by_index (InfJobRunner *self, guint index)
 /* One of mpiexec's daemons: the agent that waits for it, and the channel that carries it. */
 typedef struct
 {
-  InfJobRunner *runner;
+  InfJobProgram *program;
   guint round;
   InfAgentCall *call;
   InfLinkChannel *channel;
   InfPeerId host;
-  char *host_name;
   gboolean agent_is_gone;
 } MpiDaemon;
 
@@ -48,8 +188,7 @@ daemon_free (MpiDaemon *daemon)
     g_signal_handlers_disconnect_by_data (daemon->channel, daemon);
   g_clear_object (&daemon->channel);
   g_object_unref (daemon->call);
-  g_object_unref (daemon->runner);
-  g_free (daemon->host_name);
+  g_object_unref (daemon->program->owner);
   g_free (daemon);
 }
 
@@ -64,11 +203,11 @@ host_trouble (MpiDaemon *daemon, InfJobEventType type, InfError code, const char
     .text = text,
   };
 
-  if (daemon->runner->is_stopping || daemon->round != inf_job_get_round (daemon->runner->job))
+  if (daemon->program->is_stopping || daemon->round != inf_job_get_round (daemon->program->job))
     return;
   if (type == INF_JOB_EVENT_HOST_STOPPED)
     event.round = 0;
-  inf_job_runner_handle (daemon->runner, &event);
+  report_event (daemon->program, &event);
 }
 
 static void
@@ -105,12 +244,13 @@ static void
 on_daemon_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
 {
   MpiDaemon *daemon = user_data;
-  InfLeaseClient *client = inf_job_runner_get_client (daemon->runner, &daemon->host);
+  InfLeaseClient *client
+      = daemon->program->funcs->get_client (daemon->program->owner, &daemon->host);
 
   if (exit_status == NO_EXIT_STATUS && !daemon->agent_is_gone && client
-      && !daemon->runner->is_stopping && daemon->round == inf_job_get_round (daemon->runner->job))
+      && !daemon->program->is_stopping && daemon->round == inf_job_get_round (daemon->program->job))
     {
-      daemon->runner->has_lost_daemon = TRUE;
+      daemon->program->has_lost_daemon = TRUE;
       inf_lease_client_stop_async (client, "the program's stream ended", on_end_explained, daemon);
     }
   else
@@ -131,14 +271,14 @@ static void
 on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   MpiDaemon *daemon = user_data;
-  InfJobRunner *self = daemon->runner;
+  InfJobProgram *self = daemon->program;
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_LAUNCHED, .round = daemon->round };
 
   daemon->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
   if (!daemon->channel)
     {
-      host_trouble (daemon, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_runner_error_code (error),
+      host_trouble (daemon, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_event_code_for (error),
                     error->message);
       inf_agent_call_return (daemon->call, 255, error->message);
       daemon_free (daemon);
@@ -151,7 +291,7 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (daemon->channel);
   else if (daemon->round == inf_job_get_round (self->job)
            && ++self->n_daemons == inf_job_get_hosts (self->job)->len)
-    inf_job_runner_handle (self, &event);
+    report_event (self, &event);
 }
 
 /* mpiexec wants its daemon on a host: the command goes there over an exec channel, with the agent's
@@ -159,9 +299,9 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_agent (InfAgentCall *call, gpointer user_data)
 {
-  InfJobRunner *self = user_data;
+  InfJobProgram *self = user_data;
   const InfJobHost *host = host_by_index (self, inf_agent_call_get_host_index (call));
-  InfLeaseClient *client = host ? inf_job_runner_get_client (self, &host->peer_id) : NULL;
+  InfLeaseClient *client = host ? self->funcs->get_client (self->owner, &host->peer_id) : NULL;
   g_auto (InfExecHeader) header = { 0 };
 
   if (!client)
@@ -170,11 +310,10 @@ on_agent (InfAgentCall *call, gpointer user_data)
       return;
     }
   MpiDaemon *daemon = g_new0 (MpiDaemon, 1);
-  daemon->runner = g_object_ref (self);
+  daemon->program = hold_owner (self);
   daemon->round = inf_job_get_round (self->job);
   daemon->call = g_object_ref (call);
   daemon->host = host->peer_id;
-  daemon->host_name = g_strdup (host->name);
   g_signal_connect (call, "cancelled", G_CALLBACK (on_agent_gone), daemon);
 
   memcpy (header.lease_id, host->lease_id, sizeof header.lease_id);
@@ -185,41 +324,41 @@ on_agent (InfAgentCall *call, gpointer user_data)
     .out_fd = inf_agent_call_steal_fd (call, 1),
     .err_fd = inf_agent_call_steal_fd (call, 2),
   };
-  inf_links_open_channel_async (self->context->links, inf_lease_client_get_endpoint (client),
-                                INF_SERVICE_EXEC, bytes, &splice, self->cancellable,
-                                on_daemon_opened, daemon);
+  inf_links_open_channel_async (
+      self->context->links, inf_lease_client_get_endpoint (client), INF_SERVICE_EXEC, bytes,
+      &splice, self->funcs->get_cancellable (self->owner), on_daemon_opened, daemon);
 }
 
 static void
 on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer user_data)
 {
-  InfJobRunner *self = user_data;
+  InfJobProgram *self = user_data;
 
   /* While this node takes its daemons away, mpiexec gives advice about firewalls and paths. */
   if (!self->log || (is_error && self->is_stopping))
     return;
   inf_job_log_add (self->log, data, is_error);
-  inf_job_runner_tell (self, INF_JOB_NEWS_LOG);
+  inf_job_news_add (self->news, INF_JOB_NEWS_LOG);
 }
 
 static void
-launch_failed (InfJobRunner *self, guint round, const GError *error)
+launch_failed (InfJobProgram *self, guint round, const GError *error)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_LAUNCH_FAILED,
     .round = round,
-    .code = inf_job_runner_error_code (error),
+    .code = inf_job_event_code_for (error),
     .text = error->message,
   };
 
-  inf_job_runner_handle (self, &event);
+  report_event (self, &event);
 }
 
 static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  Answer *answer = user_data;
+  InfJobProgram *self = answer->program;
   g_autoptr (GError) error = NULL;
   gboolean prepared = inf_job_launcher_prepare_finish (INF_JOB_LAUNCHER (source), result, &error);
 
@@ -231,38 +370,40 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
       else if (!prepared)
         launch_failed (self, answer->round, error);
     }
-  inf_job_answer_free (answer);
+  answer_free (answer);
 }
 
 /**
- * inf_job_runner_prepare_launcher:
- * @runner: a runner whose hosts have their files
+ * inf_job_program_prepare:
+ * @participants: (element-type InfLeaseParticipant): the launcher, then the hosts
+ * @needs_mpi: whether even a single process needs mpiexec
  *
  * Makes the launcher's sandbox while the hosts make theirs.
  */
 void
-inf_job_runner_prepare_launcher (InfJobRunner *runner)
+inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi)
 {
-  g_autofree char *name = g_strdup_printf ("%s-%u", inf_job_get_id_text (runner->job),
-                                           inf_job_get_round (runner->job));
-  g_autoptr (InfPeerInfo) self = inf_gossip_lookup (
-      runner->context->gossip, inf_keypair_get_peer_id (runner->context->keypair));
+  g_autofree char *name
+      = g_strdup_printf ("%s-%u", inf_job_get_id_text (self->job), inf_job_get_round (self->job));
+  g_autoptr (InfPeerInfo) own
+      = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
   g_autoptr (GError) error = NULL;
 
-  runner->work_dir = g_build_filename (runner->context->state_dir, "launch", name, NULL);
-  runner->launcher = inf_job_launcher_new (runner->job, inf_open_mpi_find (self->open_mpi_version),
-                                           runner->work_dir);
-  runner->launcher_is_ready = runner->launch_is_wanted = FALSE;
-  g_signal_connect (runner->launcher, "output", G_CALLBACK (on_output), runner);
-  inf_job_launcher_prepare_async (
-      runner->launcher, on_agent, runner, runner->cancellable, on_prepared,
-      inf_job_answer_new (runner, inf_job_get_round (runner->job), NULL));
-  if (inf_job_launcher_get_sandbox (runner->launcher))
-    runner->seat = inf_job_net_join (runner->context->net, inf_job_get_id (runner->job),
-                                     INF_SANDBOX_LAUNCHER_INDEX, runner->participants,
-                                     inf_job_launcher_get_sandbox (runner->launcher), &error);
+  self->needs_mpi = needs_mpi;
+  self->work_dir = g_build_filename (self->context->state_dir, "launch", name, NULL);
+  self->launcher
+      = inf_job_launcher_new (self->job, inf_open_mpi_find (own->open_mpi_version), self->work_dir);
+  self->launcher_is_ready = self->launch_is_wanted = FALSE;
+  g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
+  inf_job_launcher_prepare_async (self->launcher, on_agent, self,
+                                  self->funcs->get_cancellable (self->owner), on_prepared,
+                                  answer_new (self, inf_job_get_round (self->job), NULL));
+  if (inf_job_launcher_get_sandbox (self->launcher))
+    self->seat = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
+                                   INF_SANDBOX_LAUNCHER_INDEX, participants,
+                                   inf_job_launcher_get_sandbox (self->launcher), &error);
   if (error)
-    g_warning ("job %s: %s", inf_job_get_name (runner->job), error->message);
+    g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }
 
 /* Ranks fill one host after the other. Where slots are left free they may not, and processes that
@@ -288,7 +429,7 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 }
 
 static void
-tell_exit (InfJobRunner *self, guint round, int wait_status)
+tell_exit (InfJobProgram *self, guint round, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
@@ -302,15 +443,15 @@ tell_exit (InfJobRunner *self, guint round, int wait_status)
     .flag = epilogue->is_aborted,
   };
 
-  inf_job_runner_take_said (self);
-  inf_job_runner_handle (self, &event);
+  inf_job_news_flush_lines (self->news);
+  report_event (self, &event);
 }
 
 /* The order to stop a program, while it is carried out: the launcher, the program and each host
  * answer in whatever order, and some of them after the round is long over. Each keeps it. */
-struct _InfJobStop
+struct _Stop
 {
-  InfJobRunner *runner;
+  InfJobProgram *program;
   guint round;
   guint pending;
   int wait_status;
@@ -319,65 +460,53 @@ struct _InfJobStop
 static void
 stop_clear (gpointer data)
 {
-  InfJobStop *stop = data;
+  Stop *stop = data;
 
-  g_object_unref (stop->runner);
+  g_object_unref (stop->program->owner);
 }
 
-static InfJobStop *
-stop_new (InfJobRunner *self)
+static Stop *
+stop_new (InfJobProgram *self)
 {
-  InfJobStop *stop = g_rc_box_new0 (InfJobStop);
+  Stop *stop = g_rc_box_new0 (Stop);
 
-  stop->runner = g_object_ref (self);
+  stop->program = hold_owner (self);
   stop->round = inf_job_get_round (self->job);
   stop->wait_status = SIGTERM;
   return stop;
 }
 
 static void
-stop_unref (InfJobStop *stop)
+stop_unref (Stop *stop)
 {
   g_rc_box_release_full (stop, stop_clear);
 }
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStop, stop_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Stop, stop_unref)
 
-static InfJobStop *
-stop_wait_for_one_more (InfJobStop *stop)
+static Stop *
+stop_wait_for_one_more (Stop *stop)
 {
   stop->pending++;
   return g_rc_box_acquire (stop);
 }
 
-/**
- * inf_job_runner_forget_stop:
- * @runner: a runner
- *
- * The round is over: who still answers to the order to stop answers to nobody.
- */
-void
-inf_job_runner_forget_stop (InfJobRunner *runner)
-{
-  g_clear_pointer (&runner->stop, stop_unref);
-}
-
 static void
-stop_answered (InfJobStop *stop)
+stop_answered (Stop *stop)
 {
-  g_autoptr (InfJobStop) keep = g_rc_box_acquire (stop);
+  g_autoptr (Stop) keep = g_rc_box_acquire (stop);
 
-  if (--stop->pending > 0 || stop->runner->stop != stop)
+  if (--stop->pending > 0 || stop->program->stop != stop)
     return;
-  inf_job_runner_forget_stop (stop->runner);
-  tell_exit (stop->runner, stop->round, stop->wait_status);
+  g_clear_pointer (&stop->program->stop, stop_unref);
+  tell_exit (stop->program, stop->round, stop->wait_status);
 }
 
 static void
 on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  Answer *answer = user_data;
+  InfJobProgram *self = answer->program;
   g_autoptr (GError) error = NULL;
   int wait_status = SIGKILL;
   gboolean ran
@@ -385,7 +514,7 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (self->launcher == INF_JOB_LAUNCHER (source))
     {
-      self->program_is_running = FALSE;
+      self->is_running = FALSE;
       if (self->log)
         {
           inf_job_log_end_output (self->log);
@@ -404,12 +533,12 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
       else
         launch_failed (self, answer->round, error);
     }
-  inf_job_answer_free (answer);
+  answer_free (answer);
 }
 
 /* A restarted node has nobody's standard input any more. */
 static gboolean
-open_stdin (InfJobRunner *self, int *ret_fd, GError **error)
+open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
 {
   gsize piece_bytes = inf_job_launcher_get_stdin_piece_bytes (self->launcher);
 
@@ -423,7 +552,7 @@ open_stdin (InfJobRunner *self, int *ret_fd, GError **error)
 }
 
 static gboolean
-can_run_alone (InfJobRunner *self)
+can_run_alone (InfJobProgram *self)
 {
   const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &host->peer_id);
@@ -434,7 +563,7 @@ can_run_alone (InfJobRunner *self)
 }
 
 static void
-run_program (InfJobRunner *self)
+run_program (InfJobProgram *self)
 {
   g_autoptr (GError) error = NULL;
   int stdin_fd = -1;
@@ -447,53 +576,65 @@ run_program (InfJobRunner *self)
     }
   if (self->log)
     inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
-  self->program_is_running = TRUE;
+  self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, stdin_fd, can_run_alone (self), NULL,
                               on_program_ended,
-                              inf_job_answer_new (self, inf_job_get_round (self->job), NULL));
+                              answer_new (self, inf_job_get_round (self->job), NULL));
 }
 
+/**
+ * inf_job_program_launch:
+ *
+ * Starts the program as soon as the launcher is ready.
+ */
 void
-inf_job_runner_launch (InfJobRunner *runner, const InfJobAction *action)
+inf_job_program_launch (InfJobProgram *self)
 {
-  if (runner->launcher_is_ready)
-    run_program (runner);
+  if (self->launcher_is_ready)
+    run_program (self);
   else
-    runner->launch_is_wanted = TRUE;
+    self->launch_is_wanted = TRUE;
 }
 
 static void
 on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  Answer *answer = user_data;
+  InfJobProgram *self = answer->program;
   g_autoptr (GError) error = NULL;
 
   /* where it can't be asked there is nothing to wait for */
   if (!inf_lease_client_terminate_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
   if (answer->round == inf_job_get_round (self->job) && --self->n_terminating == 0)
-    inf_job_runner_answer (answer, INF_JOB_EVENT_TERMINATED, NULL);
-  inf_job_answer_free (answer);
+    report_event (self, &(InfJobEvent){ .type = INF_JOB_EVENT_TERMINATED,
+                                        .round = answer->round,
+                                        .host = &answer->host });
+  answer_free (answer);
 }
 
+/**
+ * inf_job_program_terminate:
+ *
+ * Asks the program to end by itself on the hosts of @action.
+ */
 void
-inf_job_runner_terminate (InfJobRunner *runner, const InfJobAction *action)
+inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
 {
-  runner->n_terminating = action->hosts->len;
+  self->n_terminating = action->hosts->len;
   for (guint i = 0; i < action->hosts->len; i++)
     {
       const InfJobHost *host = action->hosts->pdata[i];
-      inf_lease_client_terminate_async (inf_job_runner_get_client (runner, &host->peer_id),
-                                        runner->cancellable, on_terminated,
-                                        inf_job_answer_for (runner, action, host));
+      inf_lease_client_terminate_async (self->funcs->get_client (self->owner, &host->peer_id),
+                                        self->funcs->get_cancellable (self->owner), on_terminated,
+                                        answer_new (self, action->round, &host->peer_id));
     }
 }
 
 static void
 on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfJobStop) stop = user_data;
+  g_autoptr (Stop) stop = user_data;
   g_autoptr (GError) error = NULL;
 
   if (!inf_lease_client_stop_finish (INF_LEASE_CLIENT (source), result, &error))
@@ -504,7 +645,7 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfJobStop) stop = user_data;
+  g_autoptr (Stop) stop = user_data;
   g_autoptr (GError) error = NULL;
 
   if (!inf_job_launcher_stop_finish (INF_JOB_LAUNCHER (source), result, &error))
@@ -516,32 +657,30 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 tell_nothing_runs (gpointer user_data)
 {
-  g_autoptr (InfJobStop) stop = user_data;
+  g_autoptr (Stop) stop = user_data;
 
   stop_answered (stop);
 }
 
 /**
- * inf_job_runner_stop_program:
- * @runner: a runner
- * @action: the order
+ * inf_job_program_stop:
  *
  * Ends everything at once, here and on every host; the core hears of it when all have answered, or
  * its own deadline passes.
  */
 void
-inf_job_runner_stop_program (InfJobRunner *runner, const InfJobAction *action)
+inf_job_program_stop (InfJobProgram *self)
 {
-  GPtrArray *hosts = inf_job_get_hosts (runner->job);
+  GPtrArray *hosts = inf_job_get_hosts (self->job);
 
-  if (runner->stop)
+  if (self->stop)
     return; /* it is being done, and will be answered */
-  InfJobStop *stop = runner->stop = stop_new (runner);
-  runner->is_stopping = TRUE;
-  runner->launch_is_wanted = FALSE;
-  stop->pending = runner->program_is_running ? 1 : 0;
-  if (runner->launcher)
-    inf_job_launcher_stop_async (runner->launcher, on_launcher_stopped,
+  Stop *stop = self->stop = stop_new (self);
+  self->is_stopping = TRUE;
+  self->launch_is_wanted = FALSE;
+  stop->pending = self->is_running ? 1 : 0;
+  if (self->launcher)
+    inf_job_launcher_stop_async (self->launcher, on_launcher_stopped,
                                  stop_wait_for_one_more (stop));
   else
     g_idle_add_once (tell_nothing_runs, stop_wait_for_one_more (stop));
@@ -550,7 +689,7 @@ inf_job_runner_stop_program (InfJobRunner *runner, const InfJobAction *action)
       const InfJobHost *host = hosts->pdata[i];
       if (host->is_lost || host->lease != INF_JOB_LEASE_HELD)
         continue;
-      InfLeaseClient *client = inf_job_runner_need_client (runner, host);
+      InfLeaseClient *client = self->funcs->need_client (self->owner, host);
       if (client && inf_lease_client_get_lease (client))
         inf_lease_client_stop_async (client, "the job was stopped", on_host_stopped,
                                      stop_wait_for_one_more (stop));
@@ -569,18 +708,31 @@ on_dropped (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_job_runner_drop_launcher:
- * @runner: a runner
+ * inf_job_program_drop_launcher:
  *
  * The attempt is over: its launcher, sandbox and files go.
  */
 void
-inf_job_runner_drop_launcher (InfJobRunner *runner)
+inf_job_program_drop_launcher (InfJobProgram *self)
 {
-  g_clear_pointer (&runner->seat, inf_job_seat_leave);
-  if (!runner->launcher)
+  g_clear_pointer (&self->seat, inf_job_seat_leave);
+  if (!self->launcher)
     return;
-  g_signal_handlers_disconnect_by_data (runner->launcher, runner);
-  inf_job_launcher_stop_async (runner->launcher, on_dropped, g_steal_pointer (&runner->work_dir));
-  g_clear_object (&runner->launcher);
+  g_signal_handlers_disconnect_by_data (self->launcher, self);
+  inf_job_launcher_stop_async (self->launcher, on_dropped, g_steal_pointer (&self->work_dir));
+  g_clear_object (&self->launcher);
+}
+
+/**
+ * inf_job_program_reset:
+ *
+ * Makes way for a new round. Late answers to an order to stop are ignored.
+ */
+void
+inf_job_program_reset (InfJobProgram *self)
+{
+  g_clear_pointer (&self->stop, stop_unref);
+  inf_job_program_drop_launcher (self);
+  self->is_stopping = self->is_running = self->has_lost_daemon = FALSE;
+  self->n_daemons = self->n_terminating = 0;
 }

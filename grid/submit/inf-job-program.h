@@ -1,0 +1,47 @@
+#pragma once
+
+#include "grid/submit/inf-job-log.h"
+#include "grid/submit/inf-job-news.h"
+#include "grid/submit/inf-job-stdin.h"
+#include "grid/submit/inf-lease-client.h"
+
+G_BEGIN_DECLS
+
+/**
+ * InfJobProgram:
+ *
+ * A job's program from launch to exit: the launcher here, and mpiexec's daemon on each host.
+ */
+typedef struct _InfJobProgram InfJobProgram;
+
+/**
+ * InfJobProgramFuncs:
+ * @handle: passes an event to the job
+ * @get_client: the lease on a host in this round, or %NULL
+ * @need_client: the same, but also restores a lease from before this node was restarted
+ * @get_cancellable: what cancels the calls that begin now
+ */
+typedef struct
+{
+  void (*handle) (gpointer owner, const InfJobEvent *event);
+  InfLeaseClient *(*get_client) (gpointer owner, const InfPeerId *host);
+  InfLeaseClient *(*need_client) (gpointer owner, const InfJobHost *host);
+  GCancellable *(*get_cancellable) (gpointer owner);
+} InfJobProgramFuncs;
+
+InfJobProgram *inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNews *news,
+                                    const InfJobProgramFuncs *funcs, GObject *owner);
+void inf_job_program_free (InfJobProgram *self);
+
+guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);
+gboolean inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error);
+void inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in);
+
+void inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi);
+void inf_job_program_launch (InfJobProgram *self);
+void inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action);
+void inf_job_program_stop (InfJobProgram *self);
+void inf_job_program_drop_launcher (InfJobProgram *self);
+void inf_job_program_reset (InfJobProgram *self);
+
+G_END_DECLS
