@@ -29,6 +29,52 @@
 #define UDP_FRESH_US (5 * INF_SWIM_SECOND_US)
 #define UDP_GAP_US (20 * INF_SWIM_SECOND_US)
 
+/* Finding the others at first, and again. */
+struct _InfSwimBootstrap
+{
+  gint64 next_multicast_us;
+  guint n_multicasts;
+  gint64 next_revival_us;
+  gint64 loss_us;        /* when a peer was lost last, or the network changed */
+  gboolean has_new_loss; /* since the last tick */
+  guint n_revivals;
+  GArray *link_peers; /* hints of who may be reached by link only */
+  gint64 next_udp_us;
+  InfPublicKey checked_key;
+};
+
+void
+inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us)
+{
+  swim->bootstrap = g_new0 (InfSwimBootstrap, 1);
+  swim->bootstrap->link_peers = g_array_new (FALSE, FALSE, sizeof (guint64));
+  swim->bootstrap->next_multicast_us = now_us;
+  swim->bootstrap->next_revival_us = now_us + inf_swim_jitter (swim, 10 * INF_SWIM_SECOND_US);
+  swim->bootstrap->next_udp_us = now_us + inf_swim_jitter (swim, 20 * INF_SWIM_SECOND_US);
+  swim->bootstrap->loss_us = now_us;
+}
+
+void
+inf_swim_clear_bootstrap (InfSwim *swim)
+{
+  g_array_unref (swim->bootstrap->link_peers);
+  g_free (swim->bootstrap);
+}
+
+/* A peer has been declared dead. */
+void
+inf_swim_note_loss (InfSwim *swim)
+{
+  swim->bootstrap->has_new_loss = TRUE;
+}
+
+void
+inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us)
+{
+  if (swim->bootstrap->n_multicasts == 0)
+    swim->bootstrap->next_multicast_us = MAX (swim->bootstrap->next_multicast_us, until_us);
+}
+
 /* 0.2 s, doubled with every try up to @max_us. */
 static gint64
 back_off (InfSwim *swim, guint n_tries, gint64 max_us)
@@ -148,8 +194,8 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
   g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, hello.certificate, now_us);
   if (!certificate)
     return NULL;
-  swim->bootstrap.checked_key = *inf_certificate_get_subject (certificate);
-  return &swim->bootstrap.checked_key;
+  swim->bootstrap->checked_key = *inf_certificate_get_subject (certificate);
+  return &swim->bootstrap->checked_key;
 }
 
 /* Where @peer is reached now. A link is used while UDP does not get through, and UDP again once it
@@ -165,7 +211,7 @@ inf_swim_follow (InfSwim *swim, InfPeer *peer, const InfAddress *from, gboolean 
     {
       if (has_link || (contact->is_confirmed && now_us - contact->udp_heard_us < UDP_FRESH_US))
         return;
-      g_array_append_val (swim->bootstrap.link_peers, peer->hint);
+      g_array_append_val (swim->bootstrap->link_peers, peer->hint);
     }
   else
     {
@@ -248,11 +294,11 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
 void
 inf_swim_network_changed (InfSwim *swim, gint64 now_us)
 {
-  swim->bootstrap.n_multicasts = 0;
-  swim->bootstrap.next_multicast_us = now_us + (gint64)(inf_swim_random (swim) % FIRST_GAP_US);
-  swim->bootstrap.loss_us = now_us;
-  swim->bootstrap.next_revival_us
-      = MIN (swim->bootstrap.next_revival_us, now_us + MIN_REVIVAL_GAP_US);
+  swim->bootstrap->n_multicasts = 0;
+  swim->bootstrap->next_multicast_us = now_us + (gint64)(inf_swim_random (swim) % FIRST_GAP_US);
+  swim->bootstrap->loss_us = now_us;
+  swim->bootstrap->next_revival_us
+      = MIN (swim->bootstrap->next_revival_us, now_us + MIN_REVIVAL_GAP_US);
   inf_swim_retry_seeds (swim, now_us);
 }
 
@@ -263,8 +309,8 @@ call_out (InfSwim *swim, gint64 now_us)
   gint64 max_us = MAX_GAP_US * MAX (n_live, N_CALLERS) / N_CALLERS;
 
   push_hello (swim, INF_SWIM_MULTICAST, INF_HELLO_IF_NEEDED, 0);
-  swim->bootstrap.next_multicast_us
-      = now_us + back_off (swim, swim->bootstrap.n_multicasts++, max_us);
+  swim->bootstrap->next_multicast_us
+      = now_us + back_off (swim, swim->bootstrap->n_multicasts++, max_us);
 }
 
 static InfPeer *
@@ -285,7 +331,7 @@ static gint64
 revival_gap_us (const InfSwim *swim, gint64 now_us)
 {
   gint64 gap_us = REVIVAL_GAP_PER_LIVE_US * inf_roster_count_live (swim->roster);
-  gint64 late_gap_us = (now_us - swim->bootstrap.loss_us) / LATENESS_PER_GAP;
+  gint64 late_gap_us = (now_us - swim->bootstrap->loss_us) / LATENESS_PER_GAP;
 
   gap_us = CLAMP (gap_us, MIN_REVIVAL_GAP_US, MAX_REVIVAL_GAP_US);
   return MAX (gap_us, MIN (late_gap_us, MAX_LATE_REVIVAL_GAP_US));
@@ -298,10 +344,10 @@ try_to_revive_one (InfSwim *swim, gint64 now_us)
 {
   InfPeer *lost = choose_lost (swim);
 
-  swim->bootstrap.next_revival_us = now_us + inf_swim_jitter (swim, revival_gap_us (swim, now_us));
+  swim->bootstrap->next_revival_us = now_us + inf_swim_jitter (swim, revival_gap_us (swim, now_us));
   if (!lost)
     return;
-  if (swim->bootstrap.n_revivals++ % 2 == 0)
+  if (swim->bootstrap->n_revivals++ % 2 == 0)
     inf_swim_greet (swim, lost);
   else
     inf_swim_send_news (swim, lost);
@@ -313,11 +359,11 @@ try_udp (InfSwim *swim, gint64 now_us)
 {
   InfAddress addresses[INF_RECORD_MAX_TARGETS];
 
-  swim->bootstrap.next_udp_us = now_us + inf_swim_jitter (swim, UDP_GAP_US);
-  while (swim->bootstrap.link_peers->len > 0)
+  swim->bootstrap->next_udp_us = now_us + inf_swim_jitter (swim, UDP_GAP_US);
+  while (swim->bootstrap->link_peers->len > 0)
     {
-      guint index = (guint)(inf_swim_random (swim) % swim->bootstrap.link_peers->len);
-      guint64 hint = g_array_index (swim->bootstrap.link_peers, guint64, index);
+      guint index = (guint)(inf_swim_random (swim) % swim->bootstrap->link_peers->len);
+      guint64 hint = g_array_index (swim->bootstrap->link_peers, guint64, index);
       const InfPeer *peer = inf_roster_find (swim->roster, hint);
       if (peer && inf_address_is_link (&inf_peer_get_contact (peer)->address))
         {
@@ -326,17 +372,17 @@ try_udp (InfSwim *swim, gint64 now_us)
             send_to_peer (swim, INF_HELLO_ASK, peer, &addresses[i]);
           return;
         }
-      g_array_remove_index_fast (swim->bootstrap.link_peers, index);
+      g_array_remove_index_fast (swim->bootstrap->link_peers, index);
     }
 }
 
 static void
 note_loss (InfSwim *swim, gint64 now_us)
 {
-  swim->bootstrap.has_new_loss = FALSE;
-  swim->bootstrap.loss_us = now_us;
-  swim->bootstrap.next_revival_us
-      = MIN (swim->bootstrap.next_revival_us, now_us + revival_gap_us (swim, now_us));
+  swim->bootstrap->has_new_loss = FALSE;
+  swim->bootstrap->loss_us = now_us;
+  swim->bootstrap->next_revival_us
+      = MIN (swim->bootstrap->next_revival_us, now_us + revival_gap_us (swim, now_us));
   if (inf_roster_count_live (swim->roster) <= 1)
     inf_swim_network_changed (swim, now_us);
 }
@@ -344,22 +390,22 @@ note_loss (InfSwim *swim, gint64 now_us)
 void
 inf_swim_tick_bootstrap (InfSwim *swim, gint64 now_us)
 {
-  if (swim->bootstrap.has_new_loss)
+  if (swim->bootstrap->has_new_loss)
     note_loss (swim, now_us);
   inf_swim_tick_seeds (swim, now_us);
-  if (now_us >= swim->bootstrap.next_multicast_us)
+  if (now_us >= swim->bootstrap->next_multicast_us)
     call_out (swim, now_us);
-  if (now_us >= swim->bootstrap.next_revival_us)
+  if (now_us >= swim->bootstrap->next_revival_us)
     try_to_revive_one (swim, now_us);
-  if (now_us >= swim->bootstrap.next_udp_us)
+  if (now_us >= swim->bootstrap->next_udp_us)
     try_udp (swim, now_us);
 }
 
 gint64
 inf_swim_get_bootstrap_deadline_us (const InfSwim *swim)
 {
-  gint64 deadline_us = MIN (swim->bootstrap.next_multicast_us, swim->bootstrap.next_revival_us);
+  gint64 deadline_us = MIN (swim->bootstrap->next_multicast_us, swim->bootstrap->next_revival_us);
 
-  deadline_us = MIN (deadline_us, swim->bootstrap.next_udp_us);
-  return MIN (deadline_us, swim->seeds.next_us);
+  deadline_us = MIN (deadline_us, swim->bootstrap->next_udp_us);
+  return MIN (deadline_us, inf_swim_get_seeds_deadline_us (swim));
 }

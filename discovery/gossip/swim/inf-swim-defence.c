@@ -11,6 +11,20 @@
 /* How many are told at once that this node is back. */
 #define N_GREETED 8
 
+/* What this node says when others take it for dead. */
+struct _InfSwimDefence
+{
+  InfSuspect suspect;
+  gint64 objected_us;
+};
+
+void
+inf_swim_init_defence (InfSwim *swim, gint64 now_us)
+{
+  swim->defence = g_new0 (InfSwimDefence, 1);
+  swim->defence->objected_us = now_us - INF_SWIM_SECOND_US * 60;
+}
+
 static void
 send_heartbeat (InfSwim *swim, const InfPeer *recipient)
 {
@@ -36,7 +50,7 @@ raise_incarnation (InfSwim *swim)
     return;
   swim->self.incarnation++;
   swim->self.sequence = 0;
-  swim->defence.suspect = (InfSuspect){ 0 };
+  swim->defence->suspect = (InfSuspect){ 0 };
   inf_swim_emit (swim, INF_SWIM_INCARNATION, NULL);
 }
 
@@ -59,9 +73,9 @@ tell_all (InfSwim *swim, guint n_at_once, gint64 now_us)
 static void
 deny_to_one (InfSwim *swim, const InfPeer *sender, gint64 now_us)
 {
-  if (now_us - swim->defence.objected_us < TELL_ONE_GAP_US)
+  if (now_us - swim->defence->objected_us < TELL_ONE_GAP_US)
     return;
-  swim->defence.objected_us = now_us;
+  swim->defence->objected_us = now_us;
   raise_incarnation (swim);
   send_heartbeat (swim, sender);
 }
@@ -91,13 +105,13 @@ inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
     }
   inf_suspicion_get_rules (inf_roster_count_live (swim->roster), &rules);
   guint n_needed = MIN (rules.n_needed, N_ACCUSERS_TO_TELL_ALL);
-  inf_suspect_accuse (&swim->defence.suspect, accusation, now_us, n_needed, now_us);
-  if (swim->defence.suspect.n_accusers >= n_needed)
+  inf_suspect_accuse (&swim->defence->suspect, accusation, now_us, n_needed, now_us);
+  if (swim->defence->suspect.n_accusers >= n_needed)
     {
-      if (now_us - swim->defence.objected_us < TELL_ALL_GAP_US)
+      if (now_us - swim->defence->objected_us < TELL_ALL_GAP_US)
         return;
-      swim->defence.objected_us = now_us;
-      inf_local_health_worsen (&swim->probing.health);
+      swim->defence->objected_us = now_us;
+      inf_local_health_worsen (&swim->health);
       raise_incarnation (swim);
       send_heartbeat (swim, sender);
       tell_all (swim, N_DEFENDERS, now_us);
@@ -124,8 +138,8 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
   if (swim->self.has_left)
     return;
   swim->now_us = now_us;
-  g_array_set_size (swim->probing.probes, 0);
-  g_array_set_size (swim->probing.relays, 0);
+  inf_swim_drop_all_probes (swim);
+  inf_swim_drop_all_relays (swim);
   inf_swim_forget_suspicions (swim, now_us);
   inf_swim_schedule_probe (swim, now_us);
   raise_incarnation (swim);
@@ -149,9 +163,9 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
 void
 inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us)
 {
-  if (swim->self.has_left || swim->defence.away_until_unix_us == until_unix_us)
+  if (swim->self.has_left || swim->self.away_until_unix_us == until_unix_us)
     return;
   swim->now_us = now_us;
-  swim->defence.away_until_unix_us = until_unix_us;
+  swim->self.away_until_unix_us = until_unix_us;
   inf_swim_publish_to_many (swim, now_us);
 }

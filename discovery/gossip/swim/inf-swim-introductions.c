@@ -72,7 +72,7 @@ inf_swim_receive_introduction (InfSwim *swim, const InfIntroduction *introductio
 
   if (!peer)
     return;
-  inf_want_list_remove (swim->sync.wants, peer->hint);
+  inf_swim_drop_want (swim, peer->hint);
   if (is_new && introduction->has_address && !inf_peer_get_contact (peer)->has_address)
     {
       InfContact *contact = inf_peer_ensure_contact (peer);
@@ -124,7 +124,7 @@ inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
       || !changed)
     return;
   inf_swim_emit (swim, INF_SWIM_REVOCATIONS, NULL);
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   spread_revocations (swim, now_us);
   /* Not at once: whoever sent this may be among those that go. */
   swim->is_review_due = TRUE;
@@ -143,6 +143,6 @@ void
 inf_swim_revocations_changed (InfSwim *swim, gint64 now_us)
 {
   inf_swim_drop_former_members (swim, now_us);
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   spread_revocations (swim, now_us);
 }

@@ -274,7 +274,7 @@ inf_swim_review_neighbours (InfSwim *swim, gint64 now_us)
 {
   g_autoptr (GArray) neighbours = inf_swim_choose_neighbours (swim, now_us);
 
-  if (swim->defence.away_until_unix_us == 0)
+  if (swim->self.away_until_unix_us == 0)
     meet_neighbours (swim, neighbours, now_us);
   switch (compare_with_published (swim, neighbours))
     {

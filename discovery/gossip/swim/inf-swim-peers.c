@@ -34,7 +34,7 @@ inf_swim_set_state (InfSwim *swim, InfPeer *peer, InfPeerState state, gint64 now
     return;
   inf_roster_set_state (swim->roster, peer, state);
   peer->state_since_us = now_us;
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   if (state == INF_PEER_DEAD)
     inf_swim_emit (swim, INF_SWIM_DEAD, peer);
   else if (state == INF_PEER_LEFT)
@@ -90,7 +90,7 @@ replace_record (InfSwim *swim, InfPeer *peer, InfRecord *record, InfSwimUrgency 
 
   inf_roster_set_record (swim->roster, peer, record);
   inf_swim_outdate_evidence (swim, peer);
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   inf_swim_tell_record (swim, peer, urgency, now_us);
   InfPeerState state = claimed_state (swim, record, now_us);
   if (state == INF_PEER_LEFT)
@@ -110,7 +110,7 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
   InfPeer *peer = inf_roster_add (swim->roster, certificate, record, state);
 
   peer->state_since_us = now_us;
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   if (peer->state == INF_PEER_ALIVE)
     inf_swim_tell_record (swim, peer, INF_SWIM_BRIEFLY, now_us);
   if (peer->state == INF_PEER_ALIVE)
@@ -240,7 +240,7 @@ inf_swim_admit_news (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes,
   guint64 hint = inf_peer_hint (inf_record_get_peer_id (record));
   InfPeer *peer = inf_roster_find (swim->roster, hint);
   if (!peer)
-    inf_want_list_add (swim->sync.wants, hint, sender->hint, now_us);
+    inf_swim_add_want (swim, hint, sender->hint, now_us);
   else if (peer->is_self)
     outdo_former_self (swim, record, now_us);
   else if (inf_peer_id_equal (inf_record_get_peer_id (record),
@@ -290,11 +290,11 @@ forget_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
   if (inf_peer_is_live (peer))
     {
       inf_swim_emit (swim, INF_SWIM_LEFT, peer);
-      swim->sync.changed_us = now_us;
+      inf_swim_note_change (swim, now_us);
     }
   inf_swim_drop_probe (swim, peer->hint);
   inf_swim_forget_suspect (swim, peer->hint);
-  g_hash_table_remove (swim->suspicion.heartbeats, &peer->hint);
+  inf_swim_forget_heartbeat (swim, peer->hint);
   inf_rumour_queue_forget (swim->rumours, peer->hint);
   inf_roster_remove (swim->roster, peer);
 }

@@ -13,56 +13,6 @@
 G_BEGIN_DECLS
 
 #define INF_SWIM_SECOND_US G_GINT64_CONSTANT (1000000)
-#define INF_SWIM_N_INDIRECT 3
-#define INF_SWIM_MAX_PINGS 16
-
-/* Pings that wait for an answer: direct, passed on, or any sign of life of their target. */
-typedef struct
-{
-  guint64 target;
-  guint32 sequence; /* of the first; the next has the next */
-  guint n_pings;
-  gint64 pinged_us[INF_SWIM_MAX_PINGS];
-  gint64 started_us;
-  gint64 retry_us;
-  gint64 next_ping_us;
-  gint64 indirect_us; /* 0 once others were asked */
-  gint64 give_up_us;
-  guint64 relays[INF_SWIM_N_INDIRECT];
-  guint n_relays;
-  gboolean has_answer; /* of any relay, good or bad */
-  gboolean has_reminded;
-  gboolean only_measures;
-  InfSwimTcpProbe tcp_probe;
-} InfSwimProbe;
-
-/* Pings that are made for another node. */
-typedef struct
-{
-  guint64 requester;
-  guint32 requester_sequence;
-  guint64 target;
-  guint n_pings;
-  gint64 next_ping_us;
-  gint64 until_us;
-  gboolean is_slow; /* a TCP probe was answered */
-} InfSwimRelay;
-
-/* Where a member may be. */
-typedef struct
-{
-  InfAddress address;
-  guint64 hint; /* who is there, 0 while unknown */
-  gint64 next_us;
-  guint n_tries;
-  gboolean can_wait; /* not to be tried at all while others answer */
-} InfSwimSeed;
-
-typedef struct
-{
-  guint64 hint;
-  gint64 changed_us;
-} InfSwimChange;
 
 /* How a record is passed on. */
 typedef enum
@@ -98,83 +48,18 @@ typedef struct
   guint n_load_records;      /* in a row, that told of another load */
   gboolean has_major_change; /* which that is for, and which others wait for */
   InfSupernode supernode;
+  gint64 away_until_unix_us; /* 0 while this node is here */
   gboolean has_left;
 } InfSwimSelf;
 
-/* inf-swim-probes.c, inf-swim-relays.c: who is asked for a sign of life. */
-typedef struct
-{
-  GArray *probes;
-  GArray *relays;
-  guint32 next_sequence;
-  guint64 schedule_secret;
-  guint64 tick; /* the next probe's */
-  gint64 next_us;
-  InfLocalHealth health;
-} InfSwimProbing;
-
-/* inf-swim-suspects.c: who may be dead. */
-typedef struct
-{
-  GHashTable *suspects;   /* hint → InfSuspect */
-  GHashTable *heartbeats; /* hint → InfHeartbeat, of those whose record is of a lower incarnation */
-  gint64 next_death_us;
-} InfSwimSuspicion;
-
-/* inf-swim-defence.c: what this node says when others take it for dead. */
-typedef struct
-{
-  InfSuspect suspect;
-  gint64 objected_us;
-  gint64 away_until_unix_us; /* 0 while this node is here */
-} InfSwimDefence;
-
-/* inf-swim-spread.c: when news goes out. */
-typedef struct
-{
-  gint64 last_round_us;
-  gint64 next_round_us;    /* G_MAXINT64 while nothing is urgent */
-  InfSwimChange recent[6]; /* newest first */
-  guint64 differing;       /* who has just shown another summary than this node's */
-} InfSwimSpread;
-
-/* inf-swim-sync.c: finding out what this node lacks. */
-typedef struct
-{
-  gint64 changed_us;
-  gint64 synced_us;
-  gint64 due_us; /* when to sync with the partner, if it still differs; G_MAXINT64 for not */
-  guint64 partner;
-  guint64 summary;
-  gint64 noted_us;
-  guint64 bulk_partner; /* who knows much that this node lacks, 0 for nobody */
-  gint64 bulk_us;       /* G_MAXINT64 while what it has told is still coming */
-  guint n_bulk_tries;
-  InfWantList *wants;
-} InfSwimSync;
-
-/* inf-swim-seeds.c: where members may be. */
-typedef struct
-{
-  GArray *list;
-  GHashTable *remembered; /* hint → InfSwimRemembered */
-  gint64 next_us;
-} InfSwimSeeds;
-
-/* inf-swim-bootstrap.c: finding the others at first, and again. */
-typedef struct
-{
-  gint64 next_multicast_us;
-  guint n_multicasts;
-  gint64 next_revival_us;
-  gint64 loss_us;        /* when a peer was lost last, or the network changed */
-  gboolean has_new_loss; /* since the last tick */
-  guint n_revivals;
-  gboolean has_links;
-  GArray *link_peers; /* hints of who may be reached by link only */
-  gint64 next_udp_us;
-  InfPublicKey checked_key;
-} InfSwimBootstrap;
+/* Each of these is defined in the one file that may touch it. */
+typedef struct _InfSwimProbing InfSwimProbing;
+typedef struct _InfSwimSuspicion InfSwimSuspicion;
+typedef struct _InfSwimDefence InfSwimDefence;
+typedef struct _InfSwimSpread InfSwimSpread;
+typedef struct _InfSwimSync InfSwimSync;
+typedef struct _InfSwimSeeds InfSwimSeeds;
+typedef struct _InfSwimBootstrap InfSwimBootstrap;
 
 struct _InfSwim
 {
@@ -187,9 +72,14 @@ struct _InfSwim
   InfEvidence *evidence;
   InfRoster *roster;
   InfRumourQueue *rumours;
+  InfLocalHealth health;
+  gboolean has_links;
 
   /* inf-swim-neighbours.c */
   GArray *neighbours; /* InfNeighbour; who was chosen last, NULL before */
+
+  /* inf-swim-relays.c */
+  GArray *relays;
 
   /* inf-swim-place.c */
   InfVivaldi vivaldi;
@@ -200,13 +90,13 @@ struct _InfSwim
   gboolean is_review_due;
 
   InfSwimSelf self;
-  InfSwimProbing probing;
-  InfSwimSuspicion suspicion;
-  InfSwimDefence defence;
-  InfSwimSpread spread;
-  InfSwimSync sync;
-  InfSwimSeeds seeds;
-  InfSwimBootstrap bootstrap;
+  InfSwimProbing *probing;
+  InfSwimSuspicion *suspicion;
+  InfSwimDefence *defence;
+  InfSwimSpread *spread;
+  InfSwimSync *sync;
+  InfSwimSeeds *seeds;
+  InfSwimBootstrap *bootstrap;
 };
 
 /* Introductions on their way into a datagram. */
@@ -266,6 +156,10 @@ gboolean inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress 
 void inf_swim_review_place (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-probes.c */
+void inf_swim_init_probes (InfSwim *swim, gint64 now_us);
+void inf_swim_clear_probes (InfSwim *swim);
+void inf_swim_drop_all_probes (InfSwim *swim);
+guint32 inf_swim_take_sequence (InfSwim *swim);
 GBytes *inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType type, guint32 sequence,
                              guint64 target);
 void inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us);
@@ -276,7 +170,6 @@ void inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *an
                               gint64 now_us);
 gint64 inf_swim_get_retry_us (const InfPeer *peer);
 void inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer);
-guint64 inf_swim_make_schedule_secret (const InfGrid *grid);
 void inf_swim_schedule_probe (InfSwim *swim, gint64 now_us);
 void inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
                              const InfProbe *probe, gint64 now_us);
@@ -285,6 +178,10 @@ gint64 inf_swim_get_probes_deadline_us (const InfSwim *swim);
 void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 
 /* inf-swim-relays.c */
+void inf_swim_init_relays (InfSwim *swim);
+void inf_swim_clear_relays (InfSwim *swim);
+void inf_swim_drop_all_relays (InfSwim *swim);
+void inf_swim_postpone_relays (InfSwim *swim, gint64 by_us);
 void inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
                      gint64 now_us);
 void inf_swim_relays_answered (InfSwim *swim, guint64 target);
@@ -294,6 +191,10 @@ void inf_swim_tick_relays (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_relays_deadline_us (const InfSwim *swim);
 
 /* inf-swim-suspects.c */
+void inf_swim_init_suspects (InfSwim *swim);
+void inf_swim_clear_suspects (InfSwim *swim);
+gint64 inf_swim_get_suspects_deadline_us (const InfSwim *swim);
+void inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint);
 guint32 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer);
 void inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list);
 void inf_swim_freshen_evidence (InfSwim *swim, GPtrArray *list);
@@ -312,11 +213,14 @@ void inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gi
 void inf_swim_tick_suspects (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-defence.c */
+void inf_swim_init_defence (InfSwim *swim, gint64 now_us);
 void inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender,
                       gint64 now_us);
 void inf_swim_deny_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation, gint64 now_us);
 
 /* inf-swim-spread.c */
+void inf_swim_init_spread (InfSwim *swim, gint64 now_us);
+gint64 inf_swim_get_spread_deadline_us (const InfSwim *swim);
 void inf_swim_tell (InfSwim *swim, const InfRumour *rumour, gint64 now_us);
 void inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency,
                            gint64 now_us);
@@ -329,6 +233,11 @@ void inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe
 void inf_swim_tick_spread (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-sync.c */
+void inf_swim_init_sync (InfSwim *swim, gint64 now_us);
+void inf_swim_clear_sync (InfSwim *swim);
+void inf_swim_note_change (InfSwim *swim, gint64 now_us);
+void inf_swim_add_want (InfSwim *swim, guint64 hint, guint64 source, gint64 now_us);
+void inf_swim_drop_want (InfSwim *swim, guint64 hint);
 void inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us);
 void inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary,
                                gint64 now_us);
@@ -352,6 +261,10 @@ void inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient);
 void inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us);
 
 /* inf-swim-bootstrap.c */
+void inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us);
+void inf_swim_clear_bootstrap (InfSwim *swim);
+void inf_swim_note_loss (InfSwim *swim);
+void inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us);
 void inf_swim_greet (InfSwim *swim, const InfPeer *peer);
 void inf_swim_greet_at (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link);
 void inf_swim_follow (InfSwim *swim, InfPeer *peer, const InfAddress *from, gboolean is_round_trip,
@@ -360,6 +273,7 @@ void inf_swim_tick_bootstrap (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_bootstrap_deadline_us (const InfSwim *swim);
 
 /* inf-swim-seeds.c */
+gint64 inf_swim_get_seeds_deadline_us (const InfSwim *swim);
 void inf_swim_init_seeds (InfSwim *swim);
 void inf_swim_clear_seeds (InfSwim *swim);
 const InfSwimRemembered *inf_swim_get_remembered (const InfSwim *swim, guint64 hint);

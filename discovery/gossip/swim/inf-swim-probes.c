@@ -35,6 +35,86 @@
 /* A refused TCP probe shortens a probe to so many pings. */
 #define N_PINGS_IF_REFUSED 4
 
+#define N_INDIRECT 3
+#define MAX_TIMED_PINGS 16
+
+/* Pings that wait for an answer: direct, passed on, or any sign of life of their target. */
+typedef struct
+{
+  guint64 target;
+  guint32 sequence; /* of the first; the next has the next */
+  guint n_pings;
+  gint64 pinged_us[MAX_TIMED_PINGS];
+  gint64 started_us;
+  gint64 retry_us;
+  gint64 next_ping_us;
+  gint64 indirect_us; /* 0 once others were asked */
+  gint64 give_up_us;
+  guint64 relays[N_INDIRECT];
+  guint n_relays;
+  gboolean has_answer; /* of any relay, good or bad */
+  gboolean has_reminded;
+  gboolean only_measures;
+  InfSwimTcpProbe tcp_probe;
+} Probe;
+
+/* Who is asked for a sign of life. */
+struct _InfSwimProbing
+{
+  GArray *probes;
+  guint32 next_sequence;
+  guint64 schedule_secret;
+  guint64 tick; /* the next probe's */
+  gint64 next_us;
+};
+
+/* The secret is the grid's, so that its members, and nobody else, know who is probed when. */
+static guint64
+make_schedule_secret (const InfGrid *grid)
+{
+  static const char context[] = "infinity probe schedule";
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+  guint64 secret;
+
+  inf_sha256_update (hash, context, sizeof context);
+  inf_sha256_update (hash, inf_grid_get_key (grid), INF_GRID_KEY_SIZE_BYTES);
+  inf_sha256_finish (hash, digest);
+  memcpy (&secret, digest, sizeof secret);
+  return GUINT64_FROM_LE (secret);
+}
+
+void
+inf_swim_init_probes (InfSwim *swim, gint64 now_us)
+{
+  swim->probing = g_new0 (InfSwimProbing, 1);
+  swim->probing->probes = g_array_new (FALSE, FALSE, sizeof (Probe));
+  swim->probing->next_sequence = (guint32)inf_swim_random (swim);
+  swim->probing->schedule_secret
+      = make_schedule_secret (inf_membership_get_grid (swim->membership));
+  swim->probing->next_us = now_us + inf_swim_jitter (swim, swim->timing.probe_period_us);
+}
+
+void
+inf_swim_clear_probes (InfSwim *swim)
+{
+  g_array_unref (swim->probing->probes);
+  g_free (swim->probing);
+}
+
+void
+inf_swim_drop_all_probes (InfSwim *swim)
+{
+  g_array_set_size (swim->probing->probes, 0);
+}
+
+/* A number for a ping that belongs to no probe. */
+guint32
+inf_swim_take_sequence (InfSwim *swim)
+{
+  return swim->probing->next_sequence++;
+}
+
 /* A probe with what news fits. A recipient that is accused hears of it from everyone that it hears
  * from (Lifeguard's buddy system: Dadgar, Phillips, Currey, 2018, section IV-C). */
 GBytes *
@@ -59,12 +139,12 @@ inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType type, guint
   return inf_probe_encode (&probe);
 }
 
-static InfSwimProbe *
+static Probe *
 find_probe (const InfSwim *swim, guint64 target)
 {
-  for (guint i = 0; i < swim->probing.probes->len; i++)
+  for (guint i = 0; i < swim->probing->probes->len; i++)
     {
-      InfSwimProbe *probe = &g_array_index (swim->probing.probes, InfSwimProbe, i);
+      Probe *probe = &g_array_index (swim->probing->probes, Probe, i);
       if (probe->target == target)
         return probe;
     }
@@ -85,16 +165,15 @@ inf_swim_get_retry_us (const InfPeer *peer)
 static gint64
 patience_us (const InfSwim *swim, gint64 retry_us)
 {
-  return inf_local_health_stretch (&swim->probing.health,
-                                   swim->timing.relay_patience_us + 4 * retry_us);
+  return inf_local_health_stretch (&swim->health, swim->timing.relay_patience_us + 4 * retry_us);
 }
 
 /* Every ping has a number of its own, so that an answer tells which one it is for, and the
  * round-trip time is known though pings were repeated (Karn, Partridge, 1987). */
 static void
-ping (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gboolean everywhere, gint64 now_us)
+ping (InfSwim *swim, Probe *probe, InfPeer *target, gboolean everywhere, gint64 now_us)
 {
-  guint32 sequence = probe->sequence + MIN (probe->n_pings, INF_SWIM_MAX_PINGS - 1);
+  guint32 sequence = probe->sequence + MIN (probe->n_pings, MAX_TIMED_PINGS - 1);
   g_autoptr (GBytes) payload = inf_swim_make_probe (swim, target, INF_PROBE_PING, sequence, 0);
 
   if (everywhere)
@@ -104,7 +183,7 @@ ping (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gboolean everywhere, 
     }
   else
     inf_swim_send (swim, target, payload);
-  if (probe->n_pings < INF_SWIM_MAX_PINGS)
+  if (probe->n_pings < MAX_TIMED_PINGS)
     probe->pinged_us[probe->n_pings++] = now_us;
   probe->next_ping_us = now_us + probe->retry_us;
 }
@@ -113,9 +192,9 @@ static void
 begin (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us)
 {
   gint64 retry_us = inf_swim_get_retry_us (peer);
-  InfSwimProbe probe = {
+  Probe probe = {
     .target = peer->hint,
-    .sequence = swim->probing.next_sequence,
+    .sequence = swim->probing->next_sequence,
     .started_us = now_us,
     .retry_us = retry_us,
     .indirect_us = now_us + 2 * retry_us,
@@ -124,16 +203,16 @@ begin (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us)
     .tcp_probe = INF_SWIM_TCP_PROBE_SILENT,
   };
 
-  swim->probing.next_sequence += INF_SWIM_MAX_PINGS;
+  swim->probing->next_sequence += MAX_TIMED_PINGS;
   ping (swim, &probe, peer, FALSE, now_us);
-  g_array_append_val (swim->probing.probes, probe);
+  g_array_append_val (swim->probing->probes, probe);
 }
 
 /* Pings @peer, unless that is under way. */
 void
 inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
-  const InfSwimProbe *probe = find_probe (swim, peer->hint);
+  const Probe *probe = find_probe (swim, peer->hint);
 
   if (probe && !probe->only_measures)
     return;
@@ -154,31 +233,31 @@ inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us)
 void
 inf_swim_drop_probe (InfSwim *swim, guint64 target)
 {
-  InfSwimProbe *probe = find_probe (swim, target);
+  Probe *probe = find_probe (swim, target);
 
   if (probe)
-    g_array_remove_index_fast (swim->probing.probes,
-                               (guint)(probe - (InfSwimProbe *)(void *)swim->probing.probes->data));
+    g_array_remove_index_fast (swim->probing->probes,
+                               (guint)(probe - (Probe *)(void *)swim->probing->probes->data));
 }
 
 /* @peer is known to be alive, from itself or from one who asked it. */
 void
 inf_swim_probe_answered (InfSwim *swim, InfPeer *peer)
 {
-  const InfSwimProbe *probe = find_probe (swim, peer->hint);
+  const Probe *probe = find_probe (swim, peer->hint);
 
   if (!probe)
     return;
   if (probe->n_pings == 1)
-    inf_local_health_improve (&swim->probing.health);
+    inf_local_health_improve (&swim->health);
   inf_swim_drop_probe (swim, peer->hint);
 }
 
 static void
-ask_relays (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
+ask_relays (InfSwim *swim, Probe *probe, InfPeer *target)
 {
-  InfPeer *others[INF_SWIM_N_INDIRECT];
-  guint n_others = inf_swim_choose_live (swim, target->hint, INF_SWIM_N_INDIRECT, others);
+  InfPeer *others[N_INDIRECT];
+  guint n_others = inf_swim_choose_live (swim, target->hint, N_INDIRECT, others);
 
   probe->has_answer = FALSE;
   probe->n_relays = n_others;
@@ -188,7 +267,7 @@ ask_relays (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
 
 /* A relay that has said nothing by the next ping may not have heard the question. */
 static void
-remind_relays (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
+remind_relays (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   for (guint i = 0; i < probe->n_relays; i++)
     {
@@ -218,7 +297,7 @@ inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
 }
 
 static void
-try_everything (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
+try_everything (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   probe->indirect_us = 0;
   inf_swim_count_ping (target, FALSE);
@@ -229,7 +308,7 @@ try_everything (InfSwim *swim, InfSwimProbe *probe, InfPeer *target)
 }
 
 static void
-ask_again (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
+ask_again (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 {
   gboolean is_indirect = probe->indirect_us != 0 && now_us >= probe->indirect_us;
 
@@ -246,14 +325,14 @@ ask_again (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
 /* Whether the target's silence may be this node's own: there are others, and none of them says
  * anything, or all are suspected already. */
 static gboolean
-may_be_cut_off (const InfSwim *swim, const InfSwimProbe *probe)
+may_be_cut_off (const InfSwim *swim, const Probe *probe)
 {
   return inf_roster_count_live (swim->roster) > 2 && !probe->has_answer
          && probe->tcp_probe != INF_SWIM_TCP_PROBE_REFUSED;
 }
 
 static gboolean
-is_slow (const InfSwimProbe *probe, gint64 now_us)
+is_slow (const Probe *probe, gint64 now_us)
 {
   return probe->tcp_probe == INF_SWIM_TCP_PROBE_ANSWERED
          && now_us - probe->started_us < SLOW_PATIENCE_US;
@@ -261,7 +340,7 @@ is_slow (const InfSwimProbe *probe, gint64 now_us)
 
 /* The probe's time is up. Returns whether it goes on nevertheless. */
 static gboolean
-extend (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
+extend (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 {
   if (is_slow (probe, now_us))
     {
@@ -276,7 +355,7 @@ extend (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
     }
   if (may_be_cut_off (swim, probe))
     {
-      inf_local_health_worsen (&swim->probing.health);
+      inf_local_health_worsen (&swim->health);
       if (now_us - probe->started_us >= CUT_OFF_PATIENCE_US)
         return FALSE;
       probe->give_up_us = now_us + patience_us (swim, probe->retry_us);
@@ -291,20 +370,20 @@ extend (InfSwim *swim, InfSwimProbe *probe, InfPeer *target, gint64 now_us)
 static void
 advance_probes (InfSwim *swim, gint64 now_us)
 {
-  for (guint i = swim->probing.probes->len; i-- > 0;)
+  for (guint i = swim->probing->probes->len; i-- > 0;)
     {
-      InfSwimProbe *probe = &g_array_index (swim->probing.probes, InfSwimProbe, i);
+      Probe *probe = &g_array_index (swim->probing->probes, Probe, i);
       InfPeer *target = inf_roster_find (swim->roster, probe->target);
       if (!target || !(inf_peer_is_live (target) || target->state == INF_PEER_AWAY))
-        g_array_remove_index_fast (swim->probing.probes, i);
+        g_array_remove_index_fast (swim->probing->probes, i);
       else if (now_us >= probe->next_ping_us && probe->only_measures)
         {
           inf_swim_count_ping (target, FALSE);
-          g_array_remove_index_fast (swim->probing.probes, i);
+          g_array_remove_index_fast (swim->probing->probes, i);
         }
       else if (now_us >= probe->give_up_us && !extend (swim, probe, target, now_us))
         {
-          g_array_remove_index_fast (swim->probing.probes, i);
+          g_array_remove_index_fast (swim->probing->probes, i);
           inf_swim_accuse (swim, target, now_us);
         }
       else if (now_us >= probe->next_ping_us)
@@ -325,9 +404,9 @@ look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
     {
       guint own = inf_roster_rank_live (swim->roster, swim->self.hint);
       guint index
-          = inf_probe_schedule_get_target (swim->probing.schedule_secret, tick, own, n_live);
+          = inf_probe_schedule_get_target (swim->probing->schedule_secret, tick, own, n_live);
       target = inf_roster_get_live (swim->roster, index);
-      phase_us = inf_probe_schedule_get_phase_us (swim->probing.schedule_secret, target->hint,
+      phase_us = inf_probe_schedule_get_phase_us (swim->probing->schedule_secret, target->hint,
                                                   period_us);
     }
   *ret_due_us = (gint64)tick * period_us + phase_us - swim->unix_offset_us;
@@ -343,43 +422,27 @@ inf_swim_schedule_probe (InfSwim *swim, gint64 now_us)
   guint64 current = (guint64)(now_unix_us / swim->timing.probe_period_us);
 
   /* The calendar may have gone back. */
-  swim->probing.tick = CLAMP (swim->probing.tick + 1, current, current + 1);
-  look_up_schedule (swim, swim->probing.tick, &swim->probing.next_us);
-  if (swim->probing.next_us < now_us)
-    look_up_schedule (swim, ++swim->probing.tick, &swim->probing.next_us);
+  swim->probing->tick = CLAMP (swim->probing->tick + 1, current, current + 1);
+  look_up_schedule (swim, swim->probing->tick, &swim->probing->next_us);
+  if (swim->probing->next_us < now_us)
+    look_up_schedule (swim, ++swim->probing->tick, &swim->probing->next_us);
 }
 
 static void
 probe_by_schedule (InfSwim *swim, gint64 now_us)
 {
   gint64 due_us;
-  InfPeer *target = look_up_schedule (swim, swim->probing.tick, &due_us);
+  InfPeer *target = look_up_schedule (swim, swim->probing->tick, &due_us);
 
   /* The ring has changed meanwhile; whoever is looked at now has another time. */
   if (due_us > now_us)
     {
-      swim->probing.next_us = due_us;
+      swim->probing->next_us = due_us;
       return;
     }
-  if (target && !target->is_self && swim->defence.away_until_unix_us == 0)
+  if (target && !target->is_self && swim->self.away_until_unix_us == 0)
     inf_swim_probe (swim, target, now_us);
   inf_swim_schedule_probe (swim, now_us);
-}
-
-/* The secret is the grid's, so that its members, and nobody else, know who is probed when. */
-guint64
-inf_swim_make_schedule_secret (const InfGrid *grid)
-{
-  static const char context[] = "infinity probe schedule";
-  g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint8 digest[INF_SHA256_SIZE_BYTES];
-  guint64 secret;
-
-  inf_sha256_update (hash, context, sizeof context);
-  inf_sha256_update (hash, inf_grid_get_key (grid), INF_GRID_KEY_SIZE_BYTES);
-  inf_sha256_finish (hash, digest);
-  memcpy (&secret, digest, sizeof secret);
-  return GUINT64_FROM_LE (secret);
 }
 
 void
@@ -387,18 +450,18 @@ inf_swim_tick_probes (InfSwim *swim, gint64 now_us)
 {
   advance_probes (swim, now_us);
   inf_swim_tick_relays (swim, now_us);
-  if (now_us >= swim->probing.next_us)
+  if (now_us >= swim->probing->next_us)
     probe_by_schedule (swim, now_us);
 }
 
 gint64
 inf_swim_get_probes_deadline_us (const InfSwim *swim)
 {
-  gint64 deadline_us = MIN (swim->probing.next_us, inf_swim_get_relays_deadline_us (swim));
+  gint64 deadline_us = MIN (swim->probing->next_us, inf_swim_get_relays_deadline_us (swim));
 
-  for (guint i = 0; i < swim->probing.probes->len; i++)
+  for (guint i = 0; i < swim->probing->probes->len; i++)
     {
-      const InfSwimProbe *probe = &g_array_index (swim->probing.probes, InfSwimProbe, i);
+      const Probe *probe = &g_array_index (swim->probing->probes, Probe, i);
       deadline_us = MIN (deadline_us, MIN (probe->next_ping_us, probe->give_up_us));
     }
   return deadline_us;
@@ -407,10 +470,8 @@ inf_swim_get_probes_deadline_us (const InfSwim *swim)
 void
 inf_swim_postpone_probes (InfSwim *swim, gint64 by_us)
 {
-  for (guint i = 0; i < swim->probing.probes->len; i++)
-    g_array_index (swim->probing.probes, InfSwimProbe, i).give_up_us += by_us;
-  for (guint i = 0; i < swim->probing.relays->len; i++)
-    g_array_index (swim->probing.relays, InfSwimRelay, i).until_us += by_us;
+  for (guint i = 0; i < swim->probing->probes->len; i++)
+    g_array_index (swim->probing->probes, Probe, i).give_up_us += by_us;
 }
 
 /* What the answer of @sender itself tells of the way to it; before inf_swim_heard() ends the probe.
@@ -418,14 +479,14 @@ inf_swim_postpone_probes (InfSwim *swim, gint64 by_us)
 void
 inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *answer, gint64 now_us)
 {
-  const InfSwimProbe *probe = find_probe (swim, sender->hint);
+  const Probe *probe = find_probe (swim, sender->hint);
   guint32 index = probe ? answer->sequence - probe->sequence : G_MAXUINT32;
   guint least_us = 0;
 
   if (answer->type != INF_PROBE_ACK || answer->target != 0)
     return;
   /* The last number stands for all later pings. */
-  if (probe && index < MIN (probe->n_pings, INF_SWIM_MAX_PINGS - 1))
+  if (probe && index < MIN (probe->n_pings, MAX_TIMED_PINGS - 1))
     {
       InfRtt *rtt = &inf_peer_ensure_contact (sender)->rtt;
       inf_rtt_add (rtt, (guint)CLAMP (now_us - probe->pinged_us[index], 1, G_MAXINT32));
@@ -441,7 +502,7 @@ inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *answer,
 static void
 receive_relayed (InfSwim *swim, const InfPeer *relay, const InfProbe *answer, gint64 now_us)
 {
-  InfSwimProbe *probe = find_probe (swim, answer->target);
+  Probe *probe = find_probe (swim, answer->target);
   InfPeer *target = inf_roster_find (swim->roster, answer->target);
 
   if (!probe || !target || probe->sequence != answer->sequence)
@@ -499,7 +560,7 @@ void
 inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe, gint64 now_us)
 {
   guint64 hint = inf_peer_hint (peer);
-  InfSwimProbe *probe = find_probe (swim, hint);
+  Probe *probe = find_probe (swim, hint);
 
   swim->now_us = now_us;
   inf_swim_relay_tcp_probed (swim, hint, tcp_probe, now_us);

@@ -20,6 +20,30 @@
 /* So many tries by datagram go before one that takes the link as well. */
 #define N_BEFORE_LINK 3
 
+/* Where a member may be. */
+typedef struct
+{
+  InfAddress address;
+  guint64 hint; /* who is there, 0 while unknown */
+  gint64 next_us;
+  guint n_tries;
+  gboolean can_wait; /* not to be tried at all while others answer */
+} Seed;
+
+/* Where members may be. */
+struct _InfSwimSeeds
+{
+  GArray *list;
+  GHashTable *remembered; /* hint → InfSwimRemembered */
+  gint64 next_us;
+};
+
+gint64
+inf_swim_get_seeds_deadline_us (const InfSwim *swim)
+{
+  return swim->seeds->next_us;
+}
+
 static void
 remembered_free (gpointer data)
 {
@@ -33,25 +57,27 @@ remembered_free (gpointer data)
 void
 inf_swim_init_seeds (InfSwim *swim)
 {
-  swim->seeds.list = g_array_new (FALSE, FALSE, sizeof (InfSwimSeed));
-  swim->seeds.remembered
+  swim->seeds = g_new0 (InfSwimSeeds, 1);
+  swim->seeds->list = g_array_new (FALSE, FALSE, sizeof (Seed));
+  swim->seeds->remembered
       = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, remembered_free);
-  swim->seeds.next_us = G_MAXINT64;
+  swim->seeds->next_us = G_MAXINT64;
 }
 
 void
 inf_swim_clear_seeds (InfSwim *swim)
 {
-  g_array_unref (swim->seeds.list);
-  g_hash_table_unref (swim->seeds.remembered);
+  g_array_unref (swim->seeds->list);
+  g_hash_table_unref (swim->seeds->remembered);
+  g_free (swim->seeds);
 }
 
-static InfSwimSeed *
+static Seed *
 find_seed (InfSwim *swim, const InfAddress *address)
 {
-  for (guint i = 0; i < swim->seeds.list->len; i++)
+  for (guint i = 0; i < swim->seeds->list->len; i++)
     {
-      InfSwimSeed *seed = &g_array_index (swim->seeds.list, InfSwimSeed, i);
+      Seed *seed = &g_array_index (swim->seeds->list, Seed, i);
       if (inf_address_equal (&seed->address, address))
         return seed;
     }
@@ -61,13 +87,13 @@ find_seed (InfSwim *swim, const InfAddress *address)
 static void
 add_seed (InfSwim *swim, const InfAddress *address, guint64 hint, gint64 delay_us, gint64 now_us)
 {
-  const InfSwimSeed seed = {
+  const Seed seed = {
     .address = *address,
     .hint = hint,
     .next_us = now_us + delay_us,
     .can_wait = delay_us > 0,
   };
-  InfSwimSeed *known = find_seed (swim, address);
+  Seed *known = find_seed (swim, address);
 
   if (known)
     {
@@ -75,9 +101,9 @@ add_seed (InfSwim *swim, const InfAddress *address, guint64 hint, gint64 delay_u
       *known = seed;
       known->hint = hint ? hint : known_hint;
     }
-  else if (swim->seeds.list->len < MAX_SEEDS)
-    g_array_append_val (swim->seeds.list, seed);
-  swim->seeds.next_us = MIN (swim->seeds.next_us, seed.next_us);
+  else if (swim->seeds->list->len < MAX_SEEDS)
+    g_array_append_val (swim->seeds->list, seed);
+  swim->seeds->next_us = MIN (swim->seeds->next_us, seed.next_us);
 }
 
 /**
@@ -143,7 +169,7 @@ inf_swim_remember (InfSwim *swim, GBytes *certificate, GBytes *record, const Inf
                    gint64 now_us)
 {
   InfAddress addresses[INF_RECORD_MAX_TARGETS];
-  guint n_known = g_hash_table_size (swim->seeds.remembered);
+  guint n_known = g_hash_table_size (swim->seeds->remembered);
   gint64 delay_us = n_known / BATCH * BATCH_GAP_US;
 
   if (n_known >= MAX_REMEMBERED)
@@ -151,10 +177,8 @@ inf_swim_remember (InfSwim *swim, GBytes *certificate, GBytes *record, const Inf
   InfSwimRemembered *remembered = check_remembered (swim, certificate, record, now_us);
   if (!remembered)
     return;
-  g_hash_table_replace (swim->seeds.remembered, &remembered->hint, remembered);
-  if (swim->bootstrap.n_multicasts == 0)
-    swim->bootstrap.next_multicast_us
-        = MAX (swim->bootstrap.next_multicast_us, now_us + HEAD_START_US);
+  g_hash_table_replace (swim->seeds->remembered, &remembered->hint, remembered);
+  inf_swim_delay_first_multicast (swim, now_us + HEAD_START_US);
   if (address)
     add_seed (swim, address, remembered->hint, delay_us, now_us);
   else if (inf_record_get_targets (remembered->record, addresses) > 0)
@@ -164,7 +188,7 @@ inf_swim_remember (InfSwim *swim, GBytes *certificate, GBytes *record, const Inf
 const InfSwimRemembered *
 inf_swim_get_remembered (const InfSwim *swim, guint64 hint)
 {
-  return g_hash_table_lookup (swim->seeds.remembered, &hint);
+  return g_hash_table_lookup (swim->seeds->remembered, &hint);
 }
 
 /* A remembered peer has spoken: it is known again. */
@@ -179,7 +203,7 @@ inf_swim_recall (InfSwim *swim, guint64 hint, gint64 now_us)
   g_autoptr (GBytes) certificate
       = g_bytes_ref (inf_certificate_get_bytes (remembered->certificate));
   g_autoptr (GBytes) record = g_bytes_ref (inf_record_get_bytes (remembered->record));
-  g_hash_table_remove (swim->seeds.remembered, &hint);
+  g_hash_table_remove (swim->seeds->remembered, &hint);
   return inf_swim_admit (swim, certificate, record, now_us, &is_new);
 }
 
@@ -187,7 +211,7 @@ inf_swim_recall (InfSwim *swim, guint64 hint, gint64 now_us)
 void
 inf_swim_seed_answered (InfSwim *swim, guint64 hint, const InfAddress *address)
 {
-  InfSwimSeed *seed = find_seed (swim, address);
+  Seed *seed = find_seed (swim, address);
 
   if (seed)
     seed->hint = hint;
@@ -197,18 +221,18 @@ inf_swim_seed_answered (InfSwim *swim, guint64 hint, const InfAddress *address)
 void
 inf_swim_retry_seeds (InfSwim *swim, gint64 now_us)
 {
-  for (guint i = 0; i < swim->seeds.list->len; i++)
+  for (guint i = 0; i < swim->seeds->list->len; i++)
     {
-      InfSwimSeed *seed = &g_array_index (swim->seeds.list, InfSwimSeed, i);
+      Seed *seed = &g_array_index (swim->seeds->list, Seed, i);
       seed->next_us = MIN (seed->next_us, now_us + i / BATCH * BATCH_GAP_US);
       seed->n_tries = 0;
     }
-  if (swim->seeds.list->len > 0)
-    swim->seeds.next_us = now_us;
+  if (swim->seeds->list->len > 0)
+    swim->seeds->next_us = now_us;
 }
 
 static gboolean
-may_rest (const InfSwim *swim, const InfSwimSeed *seed)
+may_rest (const InfSwim *swim, const Seed *seed)
 {
   const InfPeer *peer = seed->hint ? inf_roster_find (swim->roster, seed->hint) : NULL;
 
@@ -219,10 +243,10 @@ may_rest (const InfSwim *swim, const InfSwimSeed *seed)
 }
 
 static void
-try_seed (InfSwim *swim, InfSwimSeed *seed, gint64 now_us)
+try_seed (InfSwim *swim, Seed *seed, gint64 now_us)
 {
   gboolean has_company = inf_roster_count_live (swim->roster) > 1;
-  gint64 slow_us = SLOW_GAP_US * (has_company ? swim->seeds.list->len : 1);
+  gint64 slow_us = SLOW_GAP_US * (has_company ? swim->seeds->list->len : 1);
 
   if (may_rest (swim, seed) || (has_company && seed->can_wait))
     {
@@ -241,14 +265,14 @@ try_seed (InfSwim *swim, InfSwimSeed *seed, gint64 now_us)
 void
 inf_swim_tick_seeds (InfSwim *swim, gint64 now_us)
 {
-  if (now_us < swim->seeds.next_us)
+  if (now_us < swim->seeds->next_us)
     return;
-  swim->seeds.next_us = G_MAXINT64;
-  for (guint i = 0; i < swim->seeds.list->len; i++)
+  swim->seeds->next_us = G_MAXINT64;
+  for (guint i = 0; i < swim->seeds->list->len; i++)
     {
-      InfSwimSeed *seed = &g_array_index (swim->seeds.list, InfSwimSeed, i);
+      Seed *seed = &g_array_index (swim->seeds->list, Seed, i);
       if (now_us >= seed->next_us)
         try_seed (swim, seed, now_us);
-      swim->seeds.next_us = MIN (swim->seeds.next_us, seed->next_us);
+      swim->seeds->next_us = MIN (swim->seeds->next_us, seed->next_us);
     }
 }

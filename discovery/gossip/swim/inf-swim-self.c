@@ -28,7 +28,7 @@
 static guint32
 lifetime_s (const InfSwim *swim, gint64 now_us)
 {
-  gint64 away_us = MAX (swim->defence.away_until_unix_us - (now_us + swim->unix_offset_us), 0);
+  gint64 away_us = MAX (swim->self.away_until_unix_us - (now_us + swim->unix_offset_us), 0);
 
   return (guint32)MIN (INF_RECORD_DEFAULT_LIFETIME_S + away_us / INF_SWIM_SECOND_US,
                        INF_RECORD_MAX_LIFETIME_S);
@@ -60,7 +60,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
     .signed_unix_us = now_us + swim->unix_offset_us,
     .lifetime_s = lifetime_s (swim, now_us),
     .has_left = swim->self.has_left,
-    .away_until_unix_us = swim->defence.away_until_unix_us,
+    .away_until_unix_us = swim->self.away_until_unix_us,
     .port = swim->self.port,
     .addresses = swim->self.addresses,
     .n_addresses = swim->self.n_addresses,
@@ -80,7 +80,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   swim->self.published_us = now_us;
   swim->self.publish_us = now_us + inf_swim_jitter (swim, RENEWAL_US);
   swim->self.has_major_change = FALSE;
-  swim->sync.changed_us = now_us;
+  inf_swim_note_change (swim, now_us);
   if (!self)
     {
       /* Nobody has heard this first record: the next need not wait. */

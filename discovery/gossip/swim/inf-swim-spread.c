@@ -35,6 +35,35 @@
 /* A brief of a record: hint 8, incarnation 4, sequence 4; little-endian. */
 #define BRIEF_SIZE_BYTES 16
 
+typedef struct
+{
+  guint64 hint;
+  gint64 changed_us;
+} Change;
+
+/* When news goes out. */
+struct _InfSwimSpread
+{
+  gint64 last_round_us;
+  gint64 next_round_us; /* G_MAXINT64 while nothing is urgent */
+  Change recent[6];     /* newest first */
+  guint64 differing;    /* who has just shown another summary than this node's */
+};
+
+void
+inf_swim_init_spread (InfSwim *swim, gint64 now_us)
+{
+  swim->spread = g_new0 (InfSwimSpread, 1);
+  swim->spread->last_round_us = now_us - INF_SWIM_SECOND_US;
+  swim->spread->next_round_us = G_MAXINT64;
+}
+
+gint64
+inf_swim_get_spread_deadline_us (const InfSwim *swim)
+{
+  return swim->spread->next_round_us;
+}
+
 static GBytes *
 make_brief (const InfPeer *peer)
 {
@@ -55,9 +84,9 @@ schedule_round (InfSwim *swim, gint64 now_us)
   gboolean is_behind = inf_rumour_queue_count_untold (swim->rumours) > MANY_UNTOLD;
   gint64 period_us = is_behind ? INF_SWIM_ROUND_US / 4 : INF_SWIM_ROUND_US;
 
-  swim->spread.next_round_us = inf_rumour_queue_count_urgent (swim->rumours) == 0
-                                   ? G_MAXINT64
-                                   : MAX (now_us, swim->spread.last_round_us + period_us);
+  swim->spread->next_round_us = inf_rumour_queue_count_urgent (swim->rumours) == 0
+                                    ? G_MAXINT64
+                                    : MAX (now_us, swim->spread->last_round_us + period_us);
 }
 
 void
@@ -71,14 +100,14 @@ inf_swim_tell (InfSwim *swim, const InfRumour *rumour, gint64 now_us)
 static void
 note_change (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
-  InfSwimChange *recent = swim->spread.recent;
+  Change *recent = swim->spread->recent;
   guint i = 0;
 
   /* The oldest goes, or an earlier change of the same. */
-  while (i < G_N_ELEMENTS (swim->spread.recent) - 1 && recent[i].hint != peer->hint)
+  while (i < G_N_ELEMENTS (swim->spread->recent) - 1 && recent[i].hint != peer->hint)
     i++;
   memmove (recent + 1, recent, i * sizeof *recent);
-  recent[0] = (InfSwimChange){ .hint = peer->hint, .changed_us = now_us };
+  recent[0] = (Change){ .hint = peer->hint, .changed_us = now_us };
 }
 
 /* Passes on @peer's record. To whom it is unknown a record means nothing without a certificate, so
@@ -136,11 +165,11 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 {
   g_autoptr (GByteArray) briefs = g_byte_array_new ();
 
-  for (guint i = 0; i < G_N_ELEMENTS (swim->spread.recent); i++)
+  for (guint i = 0; i < G_N_ELEMENTS (swim->spread->recent); i++)
     {
-      const InfPeer *peer = inf_roster_find (swim->roster, swim->spread.recent[i].hint);
+      const InfPeer *peer = inf_roster_find (swim->roster, swim->spread->recent[i].hint);
       if (!peer || peer == recipient
-          || swim->now_us - swim->spread.recent[i].changed_us > RECENT_US)
+          || swim->now_us - swim->spread->recent[i].changed_us > RECENT_US)
         continue;
       g_autoptr (GBytes) brief = make_brief (peer);
       if (probe->records->len == 0)
@@ -175,7 +204,7 @@ inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
   if (revocations->len > 0)
     probe->revocations = g_bytes_ref (g_ptr_array_index (revocations, 0));
   inf_swim_freshen_evidence (swim, probe->liveness);
-  if (n_items == 0 && probe->type == INF_PROBE_ACK && recipient->hint == swim->spread.differing)
+  if (n_items == 0 && probe->type == INF_PROBE_ACK && recipient->hint == swim->spread->differing)
     add_recent (swim, recipient, probe);
   return n_items;
 }
@@ -242,9 +271,9 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
   InfPeer *peers[MAX (N_RANDOM + N_ROTATION_FIRST, N_ROTATION)];
   guint n_peers = 0, n_rotation = N_ROTATION;
 
-  if (now_us < swim->spread.next_round_us)
+  if (now_us < swim->spread->next_round_us)
     return;
-  swim->spread.last_round_us = now_us;
+  swim->spread->last_round_us = now_us;
   if (inf_rumour_queue_count_untold (swim->rumours) > 0)
     {
       n_peers = inf_swim_choose_live (swim, 0, N_RANDOM, peers);
@@ -255,7 +284,7 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
     tell_in_round (swim, peers[i]);
   /* Alone: what there is to tell keeps until somebody comes, who is news himself. */
   if (n_peers == 0)
-    swim->spread.next_round_us = G_MAXINT64;
+    swim->spread->next_round_us = G_MAXINT64;
   else
     schedule_round (swim, now_us);
 }
@@ -279,7 +308,7 @@ receive_briefs (InfSwim *swim, const InfPeer *sender, const guint8 *data, gsize 
 void
 inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe *probe, gint64 now_us)
 {
-  swim->spread.differing = probe->summary != inf_swim_get_summary (swim) ? sender->hint : 0;
+  swim->spread->differing = probe->summary != inf_swim_get_summary (swim) ? sender->hint : 0;
   for (guint i = 0; i < probe->records->len; i++)
     {
       GBytes *item = g_ptr_array_index (probe->records, i);

@@ -28,6 +28,43 @@
 /* Deadlines this near to each other are looked at together. */
 #define COALESCE_US (INF_SWIM_SECOND_US / 50)
 
+/* Who may be dead. */
+struct _InfSwimSuspicion
+{
+  GHashTable *suspects;   /* hint → InfSuspect */
+  GHashTable *heartbeats; /* hint → InfHeartbeat, of those whose record is of a lower incarnation */
+  gint64 next_death_us;
+};
+
+void
+inf_swim_init_suspects (InfSwim *swim)
+{
+  swim->suspicion = g_new0 (InfSwimSuspicion, 1);
+  swim->suspicion->suspects = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
+  swim->suspicion->heartbeats = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
+  swim->suspicion->next_death_us = G_MAXINT64;
+}
+
+void
+inf_swim_clear_suspects (InfSwim *swim)
+{
+  g_hash_table_unref (swim->suspicion->suspects);
+  g_hash_table_unref (swim->suspicion->heartbeats);
+  g_free (swim->suspicion);
+}
+
+gint64
+inf_swim_get_suspects_deadline_us (const InfSwim *swim)
+{
+  return swim->suspicion->next_death_us;
+}
+
+void
+inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint)
+{
+  g_hash_table_remove (swim->suspicion->heartbeats, &hint);
+}
+
 /**
  * inf_swim_get_incarnation_of:
  * @swim: a core
@@ -38,7 +75,7 @@
 guint32
 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
 {
-  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &peer->hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
   guint32 incarnation = inf_record_get_incarnation (peer->record);
 
   return heartbeat ? MAX (heartbeat->incarnation, incarnation) : incarnation;
@@ -47,7 +84,7 @@ inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
 static InfSuspect *
 find_suspect (const InfSwim *swim, guint64 hint)
 {
-  return g_hash_table_lookup (swim->suspicion.suspects, &hint);
+  return g_hash_table_lookup (swim->suspicion->suspects, &hint);
 }
 
 /* What speaks against @peer in its present incarnation. */
@@ -62,14 +99,14 @@ ensure_suspect (InfSwim *swim, const InfPeer *peer)
   suspect = g_new0 (InfSuspect, 1);
   suspect->subject = peer->hint;
   suspect->incarnation = incarnation;
-  g_hash_table_replace (swim->suspicion.suspects, &suspect->subject, suspect);
+  g_hash_table_replace (swim->suspicion->suspects, &suspect->subject, suspect);
   return suspect;
 }
 
 static InfSuspicionRules
 get_rules (const InfSwim *swim)
 {
-  const InfLocalHealth health = { MIN (swim->probing.health.score, MAX_DOUBT) };
+  const InfLocalHealth health = { MIN (swim->health.score, MAX_DOUBT) };
   InfSuspicionRules rules;
 
   inf_suspicion_get_rules (inf_roster_count_live (swim->roster), &rules);
@@ -84,14 +121,14 @@ schedule_death (InfSwim *swim, const InfSuspect *suspect)
 
   gint64 deadline_us = MAX (inf_suspect_get_deadline_us (suspect, &rules), swim->now_us);
 
-  swim->suspicion.next_death_us = MIN (swim->suspicion.next_death_us, deadline_us);
+  swim->suspicion->next_death_us = MIN (swim->suspicion->next_death_us, deadline_us);
 }
 
 /* Nothing speaks against @peer any more. */
 void
 inf_swim_forget_suspect (InfSwim *swim, guint64 hint)
 {
-  if (g_hash_table_remove (swim->suspicion.suspects, &hint))
+  if (g_hash_table_remove (swim->suspicion->suspects, &hint))
     inf_rumour_queue_drop (swim->rumours, INF_RUMOUR_LIVENESS, hint);
 }
 
@@ -109,7 +146,7 @@ void
 inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list)
 {
   const InfSuspect *suspect = find_suspect (swim, hint);
-  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &hint);
 
   for (guint i = 0; suspect && i < suspect->n_accusers; i++)
     append (list,
@@ -330,7 +367,7 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
       return;
     }
   InfHeartbeat *kept = g_memdup2 (heartbeat, sizeof *heartbeat);
-  g_hash_table_replace (swim->suspicion.heartbeats, &kept->subject, kept);
+  g_hash_table_replace (swim->suspicion->heartbeats, &kept->subject, kept);
   inf_swim_forget_suspect (swim, peer->hint);
   inf_swim_drop_probe (swim, peer->hint);
   if (peer->state != INF_PEER_AWAY)
@@ -358,11 +395,11 @@ void
 inf_swim_outdate_evidence (InfSwim *swim, const InfPeer *peer)
 {
   guint32 incarnation = inf_record_get_incarnation (peer->record);
-  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion.heartbeats, &peer->hint);
+  const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
   const InfSuspect *suspect = find_suspect (swim, peer->hint);
 
   if (heartbeat && heartbeat->incarnation <= incarnation)
-    g_hash_table_remove (swim->suspicion.heartbeats, &peer->hint);
+    g_hash_table_remove (swim->suspicion->heartbeats, &peer->hint);
   if (suspect && suspect->incarnation < incarnation)
     inf_swim_forget_suspect (swim, peer->hint);
 }
@@ -379,9 +416,9 @@ inf_swim_tick_suspects (InfSwim *swim, gint64 now_us)
 {
   const InfSuspicionRules rules = get_rules (swim);
 
-  if (now_us < swim->suspicion.next_death_us)
+  if (now_us < swim->suspicion->next_death_us)
     return;
-  swim->suspicion.next_death_us = G_MAXINT64;
+  swim->suspicion->next_death_us = G_MAXINT64;
   for (guint i = inf_roster_count_in_state (swim->roster, INF_PEER_SUSPECT); i-- > 0;)
     {
       InfPeer *peer = inf_roster_get_in_state (swim->roster, INF_PEER_SUSPECT, i);
@@ -390,8 +427,8 @@ inf_swim_tick_suspects (InfSwim *swim, gint64 now_us)
       if (now_us >= deadline_us)
         die (swim, peer, now_us);
       else
-        swim->suspicion.next_death_us
-            = MIN (swim->suspicion.next_death_us, MAX (deadline_us, now_us + COALESCE_US));
+        swim->suspicion->next_death_us
+            = MIN (swim->suspicion->next_death_us, MAX (deadline_us, now_us + COALESCE_US));
     }
 }
 
@@ -402,11 +439,11 @@ inf_swim_excuse_suspects (InfSwim *swim, gint64 late_us)
   GHashTableIter iter;
   gpointer suspect;
 
-  g_hash_table_iter_init (&iter, swim->suspicion.suspects);
+  g_hash_table_iter_init (&iter, swim->suspicion->suspects);
   while (g_hash_table_iter_next (&iter, NULL, &suspect))
     inf_suspect_excuse_stall (suspect, late_us);
-  if (swim->suspicion.next_death_us != G_MAXINT64)
-    swim->suspicion.next_death_us += late_us;
+  if (swim->suspicion->next_death_us != G_MAXINT64)
+    swim->suspicion->next_death_us += late_us;
 }
 
 /* What single members said a while ago without others agreeing. */
@@ -416,7 +453,7 @@ inf_swim_forget_old_evidence (InfSwim *swim, gint64 now_us)
   GHashTableIter iter;
   gpointer data;
 
-  g_hash_table_iter_init (&iter, swim->suspicion.suspects);
+  g_hash_table_iter_init (&iter, swim->suspicion->suspects);
   while (g_hash_table_iter_next (&iter, NULL, &data))
     {
       const InfSuspect *suspect = data;

@@ -33,6 +33,57 @@
 
 #define HINTS_PER_WANT 32
 
+/* Finding out what this node lacks. */
+struct _InfSwimSync
+{
+  gint64 changed_us;
+  gint64 synced_us;
+  gint64 due_us; /* when to sync with the partner, if it still differs; G_MAXINT64 for not */
+  guint64 partner;
+  guint64 summary;
+  gint64 noted_us;
+  guint64 bulk_partner; /* who knows much that this node lacks, 0 for nobody */
+  gint64 bulk_us;       /* G_MAXINT64 while what it has told is still coming */
+  guint n_bulk_tries;
+  InfWantList *wants;
+};
+
+void
+inf_swim_init_sync (InfSwim *swim, gint64 now_us)
+{
+  swim->sync = g_new0 (InfSwimSync, 1);
+  swim->sync->wants = inf_want_list_new ();
+  swim->sync->synced_us = now_us - INF_SWIM_SECOND_US;
+  swim->sync->due_us = G_MAXINT64;
+  swim->sync->bulk_us = G_MAXINT64;
+}
+
+void
+inf_swim_clear_sync (InfSwim *swim)
+{
+  inf_want_list_free (swim->sync->wants);
+  g_free (swim->sync);
+}
+
+/* This node's view of the grid has changed. */
+void
+inf_swim_note_change (InfSwim *swim, gint64 now_us)
+{
+  swim->sync->changed_us = now_us;
+}
+
+void
+inf_swim_add_want (InfSwim *swim, guint64 hint, guint64 source, gint64 now_us)
+{
+  inf_want_list_add (swim->sync->wants, hint, source, now_us);
+}
+
+void
+inf_swim_drop_want (InfSwim *swim, guint64 hint)
+{
+  inf_want_list_remove (swim->sync->wants, hint);
+}
+
 static guint
 choose_n_bits (const InfSwim *swim)
 {
@@ -65,7 +116,7 @@ send_buckets (InfSwim *swim, const InfPeer *recipient, gint64 now_us)
     buckets.hashes[i] = hash_bucket (swim, buckets.n_bits, i);
   g_autoptr (GBytes) payload = inf_buckets_encode (&buckets);
   inf_swim_send (swim, recipient, payload);
-  swim->sync.synced_us = now_us;
+  swim->sync->synced_us = now_us;
 }
 
 /* Begins an exchange with @peer, who is new, if the last one is not too near. Who has just come
@@ -73,14 +124,14 @@ send_buckets (InfSwim *swim, const InfPeer *recipient, gint64 now_us)
 void
 inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
-  if (now_us - swim->sync.synced_us < INF_SWIM_SECOND_US / 5)
+  if (now_us - swim->sync->synced_us < INF_SWIM_SECOND_US / 5)
     return;
   send_buckets (swim, peer, now_us);
-  if (swim->sync.bulk_partner != 0)
+  if (swim->sync->bulk_partner != 0)
     return;
-  swim->sync.bulk_partner = peer->hint;
-  swim->sync.bulk_us = now_us + BULK_RETRY_US;
-  swim->sync.n_bulk_tries = 0;
+  swim->sync->bulk_partner = peer->hint;
+  swim->sync->bulk_us = now_us + BULK_RETRY_US;
+  swim->sync->n_bulk_tries = 0;
 }
 
 /* Right after a change summaries differ anyway, and rumours bring most of it: what counts is
@@ -88,24 +139,24 @@ inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 void
 inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary, gint64 now_us)
 {
-  if (summary == inf_swim_get_summary (swim) || swim->sync.due_us != G_MAXINT64)
+  if (summary == inf_swim_get_summary (swim) || swim->sync->due_us != G_MAXINT64)
     return;
-  swim->sync.partner = sender->hint;
-  swim->sync.summary = summary;
-  swim->sync.noted_us = now_us;
-  swim->sync.due_us
-      = MAX (now_us + inf_swim_jitter (swim, SETTLE_US), swim->sync.synced_us + GAP_US);
+  swim->sync->partner = sender->hint;
+  swim->sync->summary = summary;
+  swim->sync->noted_us = now_us;
+  swim->sync->due_us
+      = MAX (now_us + inf_swim_jitter (swim, SETTLE_US), swim->sync->synced_us + GAP_US);
 }
 
 static void
 sync_if_still_needed (InfSwim *swim, gint64 now_us)
 {
-  const InfPeer *partner = inf_roster_find (swim->roster, swim->sync.partner);
-  gboolean has_settled = swim->sync.changed_us <= swim->sync.noted_us
-                         || now_us - swim->sync.synced_us >= UNSETTLED_GAP_US;
+  const InfPeer *partner = inf_roster_find (swim->roster, swim->sync->partner);
+  gboolean has_settled = swim->sync->changed_us <= swim->sync->noted_us
+                         || now_us - swim->sync->synced_us >= UNSETTLED_GAP_US;
 
-  swim->sync.due_us = G_MAXINT64;
-  if (partner && has_settled && swim->sync.summary != inf_swim_get_summary (swim))
+  swim->sync->due_us = G_MAXINT64;
+  if (partner && has_settled && swim->sync->summary != inf_swim_get_summary (swim))
     send_buckets (swim, partner, now_us);
 }
 
@@ -293,29 +344,29 @@ inf_swim_heard_of (InfSwim *swim, const InfPeer *sender, guint64 hint, guint32 i
   const InfDigestEntry entry = { .hint = hint, .incarnation = incarnation, .sequence = sequence };
 
   if (!peer || compare_versions (&entry, peer) > 0)
-    inf_want_list_add (swim->sync.wants, hint, sender->hint, now_us);
+    inf_want_list_add (swim->sync->wants, hint, sender->hint, now_us);
 }
 
 static void
 start_bulk (InfSwim *swim, const InfPeer *partner)
 {
-  swim->sync.bulk_partner = partner->hint;
-  swim->sync.bulk_us = G_MAXINT64;
-  swim->sync.n_bulk_tries = 0;
+  swim->sync->bulk_partner = partner->hint;
+  swim->sync->bulk_us = G_MAXINT64;
+  swim->sync->n_bulk_tries = 0;
 }
 
 static void
 stop_bulk (InfSwim *swim)
 {
-  swim->sync.bulk_partner = 0;
-  swim->sync.bulk_us = G_MAXINT64;
+  swim->sync->bulk_partner = 0;
+  swim->sync->bulk_us = G_MAXINT64;
 }
 
 /* Returns of how many peers it had something. */
 static guint
 take (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
-  guint n_before = inf_want_list_get_size (swim->sync.wants);
+  guint n_before = inf_want_list_get_size (swim->sync->wants);
 
   for (guint i = 0; i < digest->entries->len; i++)
     {
@@ -324,7 +375,7 @@ take (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_
       if (!is_gone || inf_roster_find (swim->roster, entry->hint))
         inf_swim_heard_of (swim, sender, entry->hint, entry->incarnation, entry->sequence, now_us);
     }
-  return inf_want_list_get_size (swim->sync.wants) - n_before;
+  return inf_want_list_get_size (swim->sync->wants) - n_before;
 }
 
 /* Where both know one version of a peer and only one takes it for dead, the other is shown what
@@ -354,7 +405,7 @@ inf_swim_receive_digest (InfSwim *swim, InfPeer *sender, const InfDigest *digest
 
   if (n_given + n_taken >= MUCH)
     start_bulk (swim, sender);
-  else if (swim->sync.bulk_partner == sender->hint && swim->sync.bulk_us != G_MAXINT64)
+  else if (swim->sync->bulk_partner == sender->hint && swim->sync->bulk_us != G_MAXINT64)
     stop_bulk (swim);
   settle_states (swim, sender, digest, now_us);
 }
@@ -366,7 +417,7 @@ ask (InfSwim *swim, gint64 now_us)
   g_autoptr (GArray) hints = g_array_new (FALSE, FALSE, sizeof (guint64));
   guint64 source;
 
-  while (inf_want_list_take (swim->sync.wants, now_us, HINTS_PER_WANT, &source, hints))
+  while (inf_want_list_take (swim->sync->wants, now_us, HINTS_PER_WANT, &source, hints))
     {
       const InfPeer *recipient = inf_roster_find (swim->roster, source);
       g_auto (InfWant) want = { 0 };
@@ -389,39 +440,39 @@ void
 inf_swim_pump_wants (InfSwim *swim, gint64 now_us)
 {
   ask (swim, now_us);
-  if (swim->sync.bulk_partner != 0 && swim->sync.bulk_us == G_MAXINT64
-      && inf_want_list_get_size (swim->sync.wants) <= NEARLY_NONE)
-    swim->sync.bulk_us = MAX (now_us, swim->sync.synced_us + BULK_GAP_US);
+  if (swim->sync->bulk_partner != 0 && swim->sync->bulk_us == G_MAXINT64
+      && inf_want_list_get_size (swim->sync->wants) <= NEARLY_NONE)
+    swim->sync->bulk_us = MAX (now_us, swim->sync->synced_us + BULK_GAP_US);
 }
 
 static void
 continue_bulk (InfSwim *swim, gint64 now_us)
 {
-  const InfPeer *partner = inf_roster_find (swim->roster, swim->sync.bulk_partner);
+  const InfPeer *partner = inf_roster_find (swim->roster, swim->sync->bulk_partner);
 
-  if (!partner || !inf_peer_is_live (partner) || swim->sync.n_bulk_tries++ == BULK_MAX_TRIES)
+  if (!partner || !inf_peer_is_live (partner) || swim->sync->n_bulk_tries++ == BULK_MAX_TRIES)
     {
       stop_bulk (swim);
       return;
     }
   send_buckets (swim, partner, now_us);
-  swim->sync.bulk_us = now_us + BULK_RETRY_US;
+  swim->sync->bulk_us = now_us + BULK_RETRY_US;
 }
 
 void
 inf_swim_tick_sync (InfSwim *swim, gint64 now_us)
 {
-  if (now_us >= swim->sync.due_us)
+  if (now_us >= swim->sync->due_us)
     sync_if_still_needed (swim, now_us);
-  if (now_us >= swim->sync.bulk_us)
+  if (now_us >= swim->sync->bulk_us)
     continue_bulk (swim, now_us);
-  if (now_us >= inf_want_list_get_deadline_us (swim->sync.wants))
+  if (now_us >= inf_want_list_get_deadline_us (swim->sync->wants))
     inf_swim_pump_wants (swim, now_us);
 }
 
 gint64
 inf_swim_get_sync_deadline_us (const InfSwim *swim)
 {
-  return MIN (MIN (swim->sync.due_us, swim->sync.bulk_us),
-              inf_want_list_get_deadline_us (swim->sync.wants));
+  return MIN (MIN (swim->sync->due_us, swim->sync->bulk_us),
+              inf_want_list_get_deadline_us (swim->sync->wants));
 }

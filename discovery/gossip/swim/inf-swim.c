@@ -93,33 +93,19 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   swim->evidence = inf_evidence_new (inf_membership_get_grid (membership));
   swim->roster = inf_roster_new ();
   swim->rumours = inf_rumour_queue_new ();
-  swim->sync.wants = inf_want_list_new ();
   swim->self.hint = inf_peer_hint (inf_keypair_get_peer_id (keypair));
   swim->self.capacity = inf_peer_info_new ();
   swim->self.port = port;
   swim->self.incarnation = incarnation;
-  swim->probing.probes = g_array_new (FALSE, FALSE, sizeof (InfSwimProbe));
-  swim->probing.relays = g_array_new (FALSE, FALSE, sizeof (InfSwimRelay));
-  swim->probing.next_sequence = (guint32)inf_swim_random (swim);
+  inf_swim_init_probes (swim, now_us);
+  inf_swim_init_relays (swim);
+  inf_swim_init_suspects (swim);
+  inf_swim_init_defence (swim, now_us);
   inf_swim_init_seeds (swim);
-  swim->bootstrap.link_peers = g_array_new (FALSE, FALSE, sizeof (guint64));
-  swim->probing.schedule_secret
-      = inf_swim_make_schedule_secret (inf_membership_get_grid (membership));
-  swim->probing.next_us = now_us + inf_swim_jitter (swim, timing->probe_period_us);
-  swim->suspicion.suspects = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
-  swim->suspicion.heartbeats = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
-  swim->suspicion.next_death_us = G_MAXINT64;
-  swim->defence.objected_us = now_us - INF_SWIM_SECOND_US * 60;
-  swim->bootstrap.next_multicast_us = now_us;
-  swim->bootstrap.next_revival_us = now_us + inf_swim_jitter (swim, 10 * INF_SWIM_SECOND_US);
-  swim->bootstrap.next_udp_us = now_us + inf_swim_jitter (swim, 20 * INF_SWIM_SECOND_US);
-  swim->bootstrap.loss_us = now_us;
+  inf_swim_init_bootstrap (swim, now_us);
+  inf_swim_init_spread (swim, now_us);
+  inf_swim_init_sync (swim, now_us);
   swim->next_housekeeping_us = now_us + HOUSEKEEPING_US;
-  swim->spread.last_round_us = now_us - INF_SWIM_SECOND_US;
-  swim->spread.next_round_us = G_MAXINT64;
-  swim->sync.synced_us = now_us - INF_SWIM_SECOND_US;
-  swim->sync.due_us = G_MAXINT64;
-  swim->sync.bulk_us = G_MAXINT64;
   inf_swim_publish (swim, now_us);
   return swim;
 }
@@ -134,16 +120,17 @@ inf_swim_free (InfSwim *swim)
   inf_roster_free (swim->roster);
   inf_evidence_unref (swim->evidence);
   inf_rumour_queue_free (swim->rumours);
-  inf_want_list_free (swim->sync.wants);
   inf_peer_info_unref (swim->self.capacity);
   inf_peer_info_unref (swim->self.published);
   g_clear_pointer (&swim->neighbours, g_array_unref);
-  g_hash_table_unref (swim->suspicion.suspects);
-  g_hash_table_unref (swim->suspicion.heartbeats);
-  g_array_unref (swim->probing.probes);
-  g_array_unref (swim->probing.relays);
+  inf_swim_clear_probes (swim);
+  inf_swim_clear_relays (swim);
+  inf_swim_clear_suspects (swim);
   inf_swim_clear_seeds (swim);
-  g_array_unref (swim->bootstrap.link_peers);
+  inf_swim_clear_bootstrap (swim);
+  inf_swim_clear_sync (swim);
+  g_free (swim->defence);
+  g_free (swim->spread);
   g_free (swim);
 }
 
@@ -221,7 +208,7 @@ inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer)
   if (peer)
     action->peer = *inf_record_get_peer_id (peer->record);
   if (type == INF_SWIM_DEAD)
-    swim->bootstrap.has_new_loss = TRUE;
+    inf_swim_note_loss (swim);
   g_queue_push_tail (&swim->actions, action);
 }
 
@@ -271,7 +258,7 @@ inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
   InfAddress link;
 
-  if (!swim->bootstrap.has_links || inf_address_is_link (&inf_peer_get_contact (peer)->address))
+  if (!swim->has_links || inf_address_is_link (&inf_peer_get_contact (peer)->address))
     return;
   inf_address_init_link (&link, peer->hint);
   inf_swim_send_to (swim, peer, &link, payload);
@@ -286,7 +273,7 @@ inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 void
 inf_swim_use_links (InfSwim *swim)
 {
-  swim->bootstrap.has_links = TRUE;
+  swim->has_links = TRUE;
 }
 
 /* Goes through all that are alive: only where that is hardly more than what is wanted. */
@@ -368,14 +355,14 @@ inf_swim_get_deadline_us (const InfSwim *swim)
 {
   gint64 deadline_us = MIN (swim->self.publish_us, swim->next_housekeeping_us);
 
-  deadline_us = MIN (deadline_us, swim->spread.next_round_us);
+  deadline_us = MIN (deadline_us, inf_swim_get_spread_deadline_us (swim));
   deadline_us = MIN (deadline_us, inf_swim_get_sync_deadline_us (swim));
 
   if (swim->self.has_left)
     return G_MAXINT64;
   deadline_us = MIN (deadline_us, inf_swim_get_probes_deadline_us (swim));
   deadline_us = MIN (deadline_us, inf_swim_get_bootstrap_deadline_us (swim));
-  return MIN (deadline_us, swim->suspicion.next_death_us);
+  return MIN (deadline_us, inf_swim_get_suspects_deadline_us (swim));
 }
 
 /* This node was not run for a while: answers may have been lost or lie unread, so nobody's time is
@@ -383,8 +370,9 @@ inf_swim_get_deadline_us (const InfSwim *swim)
 static void
 excuse_own_stall (InfSwim *swim, gint64 late_us)
 {
-  inf_local_health_worsen (&swim->probing.health);
+  inf_local_health_worsen (&swim->health);
   inf_swim_postpone_probes (swim, late_us);
+  inf_swim_postpone_relays (swim, late_us);
   inf_swim_excuse_suspects (swim, late_us);
   if (late_us > SLEPT_US)
     inf_swim_forget_suspicions (swim, swim->now_us);

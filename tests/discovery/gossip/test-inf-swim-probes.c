@@ -234,7 +234,8 @@ static InfPeer *
 silent_peer_that_is_not_probed (Scene *scene)
 {
   run (scene, SECOND_US);
-  scene->swim->probing.next_us = G_MAXINT64;
+  /* a node that is away probes nobody by itself */
+  scene->swim->self.away_until_unix_us = G_MAXINT64;
   scene->is_silent[3] = TRUE;
   scene->n_pings[3] = 0;
   return inf_roster_find (inf_swim_get_roster (scene->swim), hint_of (scene, 3));
