@@ -1,34 +1,19 @@
 #include "client/inf-client.h"
 
+#include "client/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
-#include "common/inf-paths.h"
 
 #include <sys/un.h>
 
-#define OBJECT_PATH "/org/infinitygrid"
-#define CONNECT_TIMEOUT_MS 5000
 #define CROWDED_PAUSE_US 10000
-/* Joining and cancelling wait for other machines. */
-#define CALL_TIMEOUT_MS 120000
 /* Verifying reads all that a job has left behind. */
 #define RESULTS_TIMEOUT_MS (30 * 60 * 1000)
 
 struct _InfClient
 {
   GDBusConnection *connection;
-  InfDBusNode1 *node;
-  InfDBusIdentity1 *identity;
-  InfDBusResources1 *resources;
-  InfDBusHost1 *host;
-  InfDBusJobs1 *jobs;
-  InfDBusResults1 *results;
-  InfDBusFiles1 *files;
-  InfDBusCopies1 *copies;
-  InfDBusCredits1 *credits;
-  InfDBusTable1 *table;
-  InfDBusWeb1 *web;
-  InfDBusChat1 *chat;
+  gpointer proxies[INF_CONTRACT_N_PARTS];
 };
 
 typedef struct
@@ -60,7 +45,7 @@ static GDBusConnection *
 open_connection (const char *address, GError **error)
 {
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
-  guint timeout = g_timeout_add (CONNECT_TIMEOUT_MS, on_timeout, cancellable);
+  guint timeout = g_timeout_add (INF_CONTRACT_CONNECT_TIMEOUT_MS, on_timeout, cancellable);
   Attempt attempt = { 0 };
 
   while (TRUE)
@@ -86,8 +71,7 @@ open_connection (const char *address, GError **error)
 static InfClient *
 connect_to_socket (const char *socket_path, GError **error)
 {
-  g_autofree char *escaped = g_dbus_address_escape_value (socket_path);
-  g_autofree char *address = g_strconcat ("unix:path=", escaped, NULL);
+  g_autofree char *address = inf_contract_dup_address ();
   g_autoptr (GError) reason = NULL;
   GDBusConnection *connection = open_connection (address, &reason);
   InfClient *client;
@@ -116,8 +100,7 @@ connect_to_socket (const char *socket_path, GError **error)
 static char *
 find_socket (GError **error)
 {
-  g_autofree char *state_dir = inf_paths_state_dir ();
-  g_autofree char *path = inf_paths_socket (state_dir);
+  g_autofree char *path = inf_contract_dup_socket_path ();
 
   if (strlen (path) >= sizeof ((struct sockaddr_un *)0)->sun_path)
     {
@@ -149,8 +132,6 @@ inf_client_connect (GError **error)
   g_autoptr (GError) reason = NULL;
   InfClient *client;
 
-  /* once for all: errors that arrive by D-Bus are of the domain from here on */
-  (void)INF_ERROR;
   if (!path)
     return NULL;
   client = connect_to_socket (path, &reason);
@@ -179,7 +160,6 @@ inf_client_connect_running (GError **error)
   g_autoptr (GError) reason = NULL;
   InfClient *client;
 
-  (void)INF_ERROR;
   if (!path)
     return NULL;
   client = connect_to_socket (path, &reason);
@@ -198,18 +178,8 @@ inf_client_free (InfClient *client)
 {
   if (!client)
     return;
-  g_clear_object (&client->node);
-  g_clear_object (&client->identity);
-  g_clear_object (&client->resources);
-  g_clear_object (&client->host);
-  g_clear_object (&client->jobs);
-  g_clear_object (&client->results);
-  g_clear_object (&client->files);
-  g_clear_object (&client->copies);
-  g_clear_object (&client->credits);
-  g_clear_object (&client->table);
-  g_clear_object (&client->web);
-  g_clear_object (&client->chat);
+  for (guint i = 0; i < INF_CONTRACT_N_PARTS; i++)
+    g_clear_object (&client->proxies[i]);
   g_clear_object (&client->connection);
   g_free (client);
 }
@@ -218,129 +188,94 @@ inf_client_free (InfClient *client)
  * trip. All of them are (transfer none). */
 
 static gpointer
-finish_proxy (gpointer proxy)
+ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GError **error)
 {
-  if (proxy)
-    g_dbus_proxy_set_default_timeout (proxy, CALL_TIMEOUT_MS);
-  return proxy;
+  if (client->proxies[part])
+    return client->proxies[part];
+  g_autoptr (GDBusProxy) proxy = inf_contract_new_proxy (client->connection, part, flags);
+  if (!g_initable_init (G_INITABLE (proxy), NULL, error))
+    return NULL;
+  if (part == INF_CONTRACT_RESULTS)
+    g_dbus_proxy_set_default_timeout (proxy, RESULTS_TIMEOUT_MS);
+  client->proxies[part] = g_steal_pointer (&proxy);
+  return client->proxies[part];
 }
 
 InfDBusNode1 *
 inf_client_get_node (InfClient *client, GError **error)
 {
-  if (!client->node)
-    client->node = finish_proxy (inf_dbus_node1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_NONE, NULL, OBJECT_PATH, NULL, error));
-  return client->node;
+  return ensure_proxy (client, INF_CONTRACT_NODE, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
 InfDBusIdentity1 *
 inf_client_get_identity (InfClient *client, GError **error)
 {
-  if (!client->identity)
-    client->identity = finish_proxy (inf_dbus_identity1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_NONE, NULL, OBJECT_PATH, NULL, error));
-  return client->identity;
+  return ensure_proxy (client, INF_CONTRACT_IDENTITY, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
 InfDBusResources1 *
 inf_client_get_resources (InfClient *client, GError **error)
 {
-  if (!client->resources)
-    client->resources = finish_proxy (inf_dbus_resources1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->resources;
+  return ensure_proxy (client, INF_CONTRACT_RESOURCES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
 }
 
 InfDBusHost1 *
 inf_client_get_host (InfClient *client, GError **error)
 {
-  if (!client->host)
-    client->host = finish_proxy (inf_dbus_host1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_NONE, NULL, OBJECT_PATH, NULL, error));
-  return client->host;
+  return ensure_proxy (client, INF_CONTRACT_HOST, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
 InfDBusJobs1 *
 inf_client_get_jobs (InfClient *client, GError **error)
 {
-  if (!client->jobs)
-    client->jobs = finish_proxy (inf_dbus_jobs1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->jobs;
+  return ensure_proxy (client, INF_CONTRACT_JOBS, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
 }
 
 InfDBusResults1 *
 inf_client_get_results (InfClient *client, GError **error)
 {
-  if (client->results)
-    return client->results;
-  client->results = inf_dbus_results1_proxy_new_sync (client->connection,
-                                                      G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
-                                                      NULL, OBJECT_PATH, NULL, error);
-  if (client->results)
-    g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (client->results), RESULTS_TIMEOUT_MS);
-  return client->results;
+  return ensure_proxy (client, INF_CONTRACT_RESULTS, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
 }
 
 InfDBusFiles1 *
 inf_client_get_files (InfClient *client, GError **error)
 {
-  if (!client->files)
-    client->files = finish_proxy (inf_dbus_files1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->files;
+  return ensure_proxy (client, INF_CONTRACT_FILES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
 }
 
 InfDBusCopies1 *
 inf_client_get_copies (InfClient *client, GError **error)
 {
-  if (!client->copies)
-    client->copies = finish_proxy (inf_dbus_copies1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->copies;
+  return ensure_proxy (client, INF_CONTRACT_COPIES, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
 }
 
 InfDBusCredits1 *
 inf_client_get_credits (InfClient *client, GError **error)
 {
-  if (!client->credits)
-    client->credits = finish_proxy (inf_dbus_credits1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_NONE, NULL, OBJECT_PATH, NULL, error));
-  return client->credits;
+  return ensure_proxy (client, INF_CONTRACT_CREDITS, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
 InfDBusTable1 *
 inf_client_get_table (InfClient *client, GError **error)
 {
-  if (!client->table)
-    client->table = finish_proxy (inf_dbus_table1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->table;
+  return ensure_proxy (client, INF_CONTRACT_TABLE, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
+                       error);
 }
 
 InfDBusWeb1 *
 inf_client_get_web (InfClient *client, GError **error)
 {
-  if (!client->web)
-    client->web = finish_proxy (inf_dbus_web1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_NONE, NULL, OBJECT_PATH, NULL, error));
-  return client->web;
+  return ensure_proxy (client, INF_CONTRACT_WEB, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
 InfDBusChat1 *
 inf_client_get_chat (InfClient *client, GError **error)
 {
-  if (!client->chat)
-    client->chat = finish_proxy (inf_dbus_chat1_proxy_new_sync (
-        client->connection, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, NULL, OBJECT_PATH, NULL,
-        error));
-  return client->chat;
+  return ensure_proxy (client, INF_CONTRACT_CHAT, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
 }
 
 GDBusConnection *

@@ -1,15 +1,11 @@
 #include "client/inf-service.h"
 
+#include "client/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
-#include "common/inf-paths.h"
 
 #include <glib/gi18n.h>
 
-#define OBJECT_PATH "/org/infinitygrid"
-#define CONNECT_TIMEOUT_MS 5000
-/* Joining and stopping wait for other machines. */
-#define CALL_TIMEOUT_MS 120000
 /* Looking for a socket costs next to nothing, and a node that came back should be seen at once. */
 #define FIRST_RETRY_MS 100
 #define LAST_RETRY_MS 2000
@@ -36,16 +32,7 @@ struct _InfService
   guint n_peer_holds;
 
   GDBusConnection *connection;
-  InfDBusNode1 *node;
-  InfDBusHost1 *host;
-  InfDBusCredits1 *credits;
-  InfDBusIdentity1 *identity;
-  InfDBusResources1 *resources;
-  InfDBusJobs1 *jobs;
-  InfDBusResults1 *results;
-  InfDBusFiles1 *files;
-  InfDBusCopies1 *copies;
-  InfDBusChat1 *chat;
+  gpointer proxies[INF_CONTRACT_N_PARTS];
 };
 
 enum
@@ -86,16 +73,8 @@ drop_connection (InfService *self)
   if (self->attempt)
     g_cancellable_cancel (self->attempt);
   g_clear_object (&self->attempt);
-  g_clear_object (&self->node);
-  g_clear_object (&self->host);
-  g_clear_object (&self->credits);
-  g_clear_object (&self->identity);
-  g_clear_object (&self->resources);
-  g_clear_object (&self->jobs);
-  g_clear_object (&self->results);
-  g_clear_object (&self->files);
-  g_clear_object (&self->copies);
-  g_clear_object (&self->chat);
+  for (guint i = 0; i < INF_CONTRACT_N_PARTS; i++)
+    g_clear_object (&self->proxies[i]);
   if (self->connection)
     {
       g_signal_handlers_disconnect_by_func (self->connection, on_closed, self);
@@ -146,87 +125,47 @@ on_closed (GDBusConnection *connection, gboolean remote_vanished, GError *error,
 }
 
 static void
-keep_proxy (InfService *self, gpointer proxy)
-{
-  if (INF_DBUS_IS_NODE1 (proxy))
-    g_set_object (&self->node, proxy);
-  else if (INF_DBUS_IS_HOST1 (proxy))
-    g_set_object (&self->host, proxy);
-  else if (INF_DBUS_IS_CREDITS1 (proxy))
-    g_set_object (&self->credits, proxy);
-  else if (INF_DBUS_IS_IDENTITY1 (proxy))
-    g_set_object (&self->identity, proxy);
-  else if (INF_DBUS_IS_RESOURCES1 (proxy))
-    g_set_object (&self->resources, proxy);
-  else if (INF_DBUS_IS_JOBS1 (proxy))
-    g_set_object (&self->jobs, proxy);
-  else if (INF_DBUS_IS_RESULTS1 (proxy))
-    g_set_object (&self->results, proxy);
-  else if (INF_DBUS_IS_FILES1 (proxy))
-    g_set_object (&self->files, proxy);
-  else if (INF_DBUS_IS_COPIES1 (proxy))
-    g_set_object (&self->copies, proxy);
-  else
-    g_set_object (&self->chat, proxy);
-}
-
-static void
 on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GObject) proxy
-      = g_async_initable_new_finish (G_ASYNC_INITABLE (source), result, &error);
+  gboolean is_made = g_async_initable_init_finish (G_ASYNC_INITABLE (source), result, &error);
   InfService *self;
 
   /* cancelled: the service may be gone */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   self = user_data;
-  if (!proxy)
+  if (!is_made)
     {
       go_down (self, error->message);
       return;
     }
-  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (proxy), CALL_TIMEOUT_MS);
-  keep_proxy (self, proxy);
   if (--self->n_pending > 0)
     return;
   g_clear_handle_id (&self->timeout_id, g_source_remove);
   self->retry_ms = 0;
   self->wakes = FALSE;
   if (self->n_holds)
-    inf_dbus_resources1_call_subscribe (self->resources, NULL, NULL, NULL);
+    inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
   if (self->n_peer_holds)
-    inf_dbus_node1_call_subscribe_peers (self->node, NULL, NULL, NULL);
+    inf_dbus_node1_call_subscribe_peers (self->proxies[INF_CONTRACT_NODE], NULL, NULL, NULL);
   set_state (self, INF_SERVICE_UP, NULL);
 }
 
 static void
 make_proxies (InfService *self)
 {
-  const struct
-  {
-    GType type;
-    const char *interface;
-  } wanted[] = {
-    { INF_DBUS_TYPE_NODE1_PROXY, "org.infinitygrid.Node1" },
-    { INF_DBUS_TYPE_HOST1_PROXY, "org.infinitygrid.Host1" },
-    { INF_DBUS_TYPE_CREDITS1_PROXY, "org.infinitygrid.Credits1" },
-    { INF_DBUS_TYPE_IDENTITY1_PROXY, "org.infinitygrid.Identity1" },
-    { INF_DBUS_TYPE_RESOURCES1_PROXY, "org.infinitygrid.Resources1" },
-    { INF_DBUS_TYPE_JOBS1_PROXY, "org.infinitygrid.Jobs1" },
-    { INF_DBUS_TYPE_RESULTS1_PROXY, "org.infinitygrid.Results1" },
-    { INF_DBUS_TYPE_FILES1_PROXY, "org.infinitygrid.Files1" },
-    { INF_DBUS_TYPE_COPIES1_PROXY, "org.infinitygrid.Copies1" },
-    { INF_DBUS_TYPE_CHAT1_PROXY, "org.infinitygrid.Chat1" },
-  };
-
-  self->n_pending = G_N_ELEMENTS (wanted);
-  for (guint i = 0; i < G_N_ELEMENTS (wanted); i++)
-    g_async_initable_new_async (wanted[i].type, G_PRIORITY_DEFAULT, self->attempt, on_proxy_made,
-                                self, "g-connection", self->connection, "g-object-path",
-                                OBJECT_PATH, "g-interface-name", wanted[i].interface, "g-flags",
-                                G_DBUS_PROXY_FLAGS_NONE, NULL);
+  for (InfContractPart part = 0; part < INF_CONTRACT_N_PARTS; part++)
+    {
+      /* no app uses these */
+      if (part == INF_CONTRACT_TABLE || part == INF_CONTRACT_WEB)
+        continue;
+      self->n_pending++;
+      self->proxies[part]
+          = inf_contract_new_proxy (self->connection, part, G_DBUS_PROXY_FLAGS_NONE);
+      g_async_initable_init_async (self->proxies[part], G_PRIORITY_DEFAULT, self->attempt,
+                                   on_proxy_made, self);
+    }
 }
 
 static void
@@ -265,18 +204,14 @@ on_timeout (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A process can hold the socket and not answer: hence the time-out. */
 static void
 try_to_connect (InfService *self)
 {
-  g_autofree char *state_dir = inf_paths_state_dir ();
-  g_autofree char *path = inf_paths_socket (state_dir);
-  g_autofree char *escaped = g_dbus_address_escape_value (path);
-  g_autofree char *address = g_strconcat ("unix:path=", escaped, NULL);
+  g_autofree char *address = inf_contract_dup_address ();
 
   drop_connection (self);
   self->attempt = g_cancellable_new ();
-  self->timeout_id = g_timeout_add (CONNECT_TIMEOUT_MS, on_timeout, self);
+  self->timeout_id = g_timeout_add (INF_CONTRACT_CONNECT_TIMEOUT_MS, on_timeout, self);
   g_dbus_connection_new_for_address (address, G_DBUS_CONNECTION_FLAGS_AUTHENTICATION_CLIENT, NULL,
                                      self->attempt, on_connected, self);
 }
@@ -297,10 +232,7 @@ probe (gpointer user_data, GError **error)
 static void
 start_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
 {
-  g_autofree char *state_dir = inf_paths_state_dir ();
-  g_autofree char *path = inf_paths_socket (state_dir);
-  g_autofree char *escaped = g_dbus_address_escape_value (path);
-  g_autofree char *address = g_strconcat ("unix:path=", escaped, NULL);
+  g_autofree char *address = inf_contract_dup_address ();
   GError *error = NULL;
   g_autoptr (GDBusConnection) connection = inf_autostart (probe, address, &error);
 
@@ -380,8 +312,6 @@ inf_service_class_init (InfServiceClass *klass)
 static void
 inf_service_init (InfService *self)
 {
-  /* once for all: errors that arrive by D-Bus are of the domain from here on */
-  (void)INF_ERROR;
 }
 
 /**
@@ -418,61 +348,61 @@ inf_service_get_problem (InfService *self)
 InfDBusNode1 *
 inf_service_get_node (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->node : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_NODE] : NULL;
 }
 
 InfDBusHost1 *
 inf_service_get_host (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->host : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_HOST] : NULL;
 }
 
 InfDBusCredits1 *
 inf_service_get_credits (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->credits : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CREDITS] : NULL;
 }
 
 InfDBusIdentity1 *
 inf_service_get_identity (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->identity : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_IDENTITY] : NULL;
 }
 
 InfDBusResources1 *
 inf_service_get_resources (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->resources : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESOURCES] : NULL;
 }
 
 InfDBusJobs1 *
 inf_service_get_jobs (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->jobs : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_JOBS] : NULL;
 }
 
 InfDBusResults1 *
 inf_service_get_results (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->results : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_RESULTS] : NULL;
 }
 
 InfDBusFiles1 *
 inf_service_get_files (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->files : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_FILES] : NULL;
 }
 
 InfDBusCopies1 *
 inf_service_get_copies (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->copies : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_COPIES] : NULL;
 }
 
 InfDBusChat1 *
 inf_service_get_chat (InfService *self)
 {
-  return self->state == INF_SERVICE_UP ? self->chat : NULL;
+  return self->state == INF_SERVICE_UP ? self->proxies[INF_CONTRACT_CHAT] : NULL;
 }
 
 /**
@@ -487,7 +417,7 @@ inf_service_hold_samples (InfService *self)
 {
   self->n_holds++;
   if (self->n_holds == 1 && self->state == INF_SERVICE_UP)
-    inf_dbus_resources1_call_subscribe (self->resources, NULL, NULL, NULL);
+    inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
 }
 
 /* Ends what inf_service_hold_samples() began. */
@@ -498,7 +428,7 @@ inf_service_release_samples (InfService *self)
 
   self->n_holds--;
   if (self->n_holds == 0 && self->state == INF_SERVICE_UP)
-    inf_dbus_resources1_call_unsubscribe (self->resources, NULL, NULL, NULL);
+    inf_dbus_resources1_call_unsubscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
 }
 
 /**
@@ -513,7 +443,7 @@ inf_service_hold_peers (InfService *self)
 {
   self->n_peer_holds++;
   if (self->n_peer_holds == 1 && self->state == INF_SERVICE_UP)
-    inf_dbus_node1_call_subscribe_peers (self->node, NULL, NULL, NULL);
+    inf_dbus_node1_call_subscribe_peers (self->proxies[INF_CONTRACT_NODE], NULL, NULL, NULL);
 }
 
 /* Ends what inf_service_hold_peers() began. */
@@ -524,7 +454,7 @@ inf_service_release_peers (InfService *self)
 
   self->n_peer_holds--;
   if (self->n_peer_holds == 0 && self->state == INF_SERVICE_UP)
-    inf_dbus_node1_call_unsubscribe_peers (self->node, NULL, NULL, NULL);
+    inf_dbus_node1_call_unsubscribe_peers (self->proxies[INF_CONTRACT_NODE], NULL, NULL, NULL);
 }
 
 /**

@@ -1,6 +1,7 @@
 node_client_deps = [common_dep, dbus_dep, gio_dep]
 node_client_lib = static_library('inf-node-client',
   'inf-client.c',
+  'inf-contract.c',
   'inf-keyed-list.c',
   'inf-service.c',
   dependencies: node_client_deps)

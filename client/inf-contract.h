@@ -1,0 +1,37 @@
+#pragma once
+
+#include "inf-dbus.h"
+
+G_BEGIN_DECLS
+
+/* A process can hold the socket and never answer. */
+#define INF_CONTRACT_CONNECT_TIMEOUT_MS 5000
+
+/**
+ * InfContractPart:
+ *
+ * The interfaces of `assets/org.infinitygrid.xml`.
+ */
+typedef enum
+{
+  INF_CONTRACT_NODE,
+  INF_CONTRACT_IDENTITY,
+  INF_CONTRACT_RESOURCES,
+  INF_CONTRACT_HOST,
+  INF_CONTRACT_JOBS,
+  INF_CONTRACT_RESULTS,
+  INF_CONTRACT_FILES,
+  INF_CONTRACT_COPIES,
+  INF_CONTRACT_CREDITS,
+  INF_CONTRACT_TABLE,
+  INF_CONTRACT_WEB,
+  INF_CONTRACT_CHAT,
+  INF_CONTRACT_N_PARTS
+} InfContractPart;
+
+char *inf_contract_dup_socket_path (void);
+char *inf_contract_dup_address (void);
+GDBusProxy *inf_contract_new_proxy (GDBusConnection *connection, InfContractPart part,
+                                    GDBusProxyFlags flags);
+
+G_END_DECLS
