@@ -2,10 +2,8 @@
 
 #include "cli/inf-progress.h"
 #include "cli/inf-quantity.h"
+#include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
-
-#include <glib-unix.h>
-#include <signal.h>
 
 /* Has infinityd copy something, and follows it. A signal cancels that, and the wait goes on until
  * nothing of it is left; a second one does not wait. */
@@ -52,8 +50,8 @@ on_answer (GObject *source, GAsyncResult *result, gpointer user_data)
   g_main_loop_quit (call->loop);
 }
 
-static gboolean
-on_signal (gpointer user_data)
+static void
+on_signal (int number, gpointer user_data)
 {
   Call *call = user_data;
 
@@ -62,14 +60,12 @@ on_signal (gpointer user_data)
   else
     inf_dbus_copies1_call_cancel (call->copies, INF_COPY_ID, NULL, NULL, NULL);
   call->was_interrupted = TRUE;
-  return G_SOURCE_CONTINUE;
 }
 
 static void
 run (Call *call)
 {
-  guint sources[] = { g_unix_signal_add (SIGINT, on_signal, call),
-                      g_unix_signal_add (SIGTERM, on_signal, call) };
+  g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (FALSE, on_signal, call);
   gulong handler = 0;
 
   if (call->progress)
@@ -77,8 +73,6 @@ run (Call *call)
   g_main_loop_run (call->loop);
   if (handler)
     g_signal_handler_disconnect (call->copies, handler);
-  for (guint i = 0; i < G_N_ELEMENTS (sources); i++)
-    g_source_remove (sources[i]);
 }
 
 /**

@@ -2,10 +2,8 @@
 
 #include "cli/inf-progress.h"
 #include "cli/inf-quantity.h"
+#include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
-
-#include <glib-unix.h>
-#include <signal.h>
 
 /* Follows one transfer to its end. A signal cancels it, and the wait goes on until that is so. */
 
@@ -103,28 +101,17 @@ on_closed (GDBusConnection *connection, gboolean remote_vanished, GError *error,
   g_main_loop_quit (watch->loop);
 }
 
-static gboolean
-handle_signal (Watch *watch, int number)
+static void
+on_signal (int number, gpointer user_data)
 {
+  Watch *watch = user_data;
+
   /* the second one does not wait for an answer */
   if (watch->signal)
     g_main_loop_quit (watch->loop);
   else
     inf_dbus_files1_call_cancel_transfer (watch->files, watch->id, NULL, NULL, NULL);
   watch->signal = number;
-  return G_SOURCE_CONTINUE;
-}
-
-static gboolean
-on_interrupt (gpointer user_data)
-{
-  return handle_signal (user_data, SIGINT);
-}
-
-static gboolean
-on_terminate (gpointer user_data)
-{
-  return handle_signal (user_data, SIGTERM);
 }
 
 /* It may have ended before anybody listened. */
@@ -172,8 +159,7 @@ inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfe
                     gboolean shows_progress, int *ret_signal, GError **error)
 {
   Watch watch = { .files = files, .id = transfer };
-  guint sources[] = { g_unix_signal_add (SIGINT, on_interrupt, &watch),
-                      g_unix_signal_add (SIGTERM, on_terminate, &watch) };
+  g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (FALSE, on_signal, &watch);
   gulong handler;
   gboolean is_seen;
 
@@ -183,8 +169,6 @@ inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfe
   is_seen = look (&watch, error);
   if (is_seen && !(watch.last && has_ended (watch.last)))
     run (&watch, inf_client_get_connection (client));
-  for (guint i = 0; i < G_N_ELEMENTS (sources); i++)
-    g_source_remove (sources[i]);
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
   g_clear_pointer (&watch.progress, inf_progress_free);

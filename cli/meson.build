@@ -38,6 +38,7 @@ cli_src = files(
   'inf-progress.c',
   'inf-quantity.c',
   'job/inf-run-input.c',
+  'inf-signal-trap.c',
   'inf-table.c',
   'inf-terminal.c',
   'inf-text.c',

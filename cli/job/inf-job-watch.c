@@ -2,11 +2,11 @@
 
 #include "cli/job/inf-log-output.h"
 #include "cli/inf-progress.h"
+#include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
 #include <gio/gunixfdlist.h>
-#include <glib-unix.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -49,7 +49,7 @@ struct _InfJobWatch
 
   int signal; /* the first one that came, 0 before */
   gboolean is_cancel_sent;
-  guint signal_sources[3];
+  InfSignalTrap *trap;
   guint timeout_source;
   gulong handlers[2];
   gulong closed_handler;
@@ -291,45 +291,28 @@ send_cancel (InfJobWatch *watch)
   set_timeout (watch, CANCEL_TIMEOUT_S);
 }
 
-static gboolean
-handle_signal (InfJobWatch *watch, int number)
+static void
+on_signal (int number, gpointer user_data)
 {
+  InfJobWatch *watch = user_data;
+
   if (watch->signal)
     {
       end (watch,
            g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "left before the job had ended"));
-      return G_SOURCE_CONTINUE;
+      return;
     }
   watch->signal = number;
   if (!(watch->flags & INF_JOB_WATCH_CANCEL))
     {
       end (watch, NULL);
-      return G_SOURCE_CONTINUE;
+      return;
     }
   if (watch->progress)
     inf_progress_hide (watch->progress);
   inf_terminal_message ("Cancelling the job; a second Ctrl+C leaves at once.");
   set_timeout (watch, CANCEL_TIMEOUT_S);
   send_cancel (watch);
-  return G_SOURCE_CONTINUE;
-}
-
-static gboolean
-on_interrupt (gpointer user_data)
-{
-  return handle_signal (user_data, SIGINT);
-}
-
-static gboolean
-on_terminate (gpointer user_data)
-{
-  return handle_signal (user_data, SIGTERM);
-}
-
-static gboolean
-on_hang_up (gpointer user_data)
-{
-  return handle_signal (user_data, SIGHUP);
 }
 
 /**
@@ -369,9 +352,7 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
   watch->handlers[1] = g_signal_connect (jobs, "log-grew", G_CALLBACK (on_log_grew), watch);
   watch->closed_handler = g_signal_connect (inf_client_get_connection (client), "closed",
                                             G_CALLBACK (on_closed), watch);
-  watch->signal_sources[0] = g_unix_signal_add (SIGINT, on_interrupt, watch);
-  watch->signal_sources[1] = g_unix_signal_add (SIGTERM, on_terminate, watch);
-  watch->signal_sources[2] = g_unix_signal_add (SIGHUP, on_hang_up, watch);
+  watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
   /* a job must not go on because the reader of its log has gone: see give_up_output() */
   signal (SIGPIPE, SIG_IGN);
   return watch;
@@ -385,8 +366,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_signal_handler_disconnect (watch->jobs, watch->handlers[0]);
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
   g_signal_handler_disconnect (inf_client_get_connection (watch->client), watch->closed_handler);
-  for (guint i = 0; i < G_N_ELEMENTS (watch->signal_sources); i++)
-    g_source_remove (watch->signal_sources[i]);
+  inf_signal_trap_free (watch->trap);
   g_clear_handle_id (&watch->timeout_source, g_source_remove);
   watch->is_over = TRUE;
   g_cancellable_cancel (watch->cancellable);
