@@ -50,10 +50,6 @@ struct _InfNode
 void inf_node_init_files (InfNode *node);
 void inf_node_clear_files (InfNode *node);
 
-/* inf-node-absence.c */
-void inf_node_watch_absence (InfNode *node);
-void inf_node_tell_absence (InfNode *node);
-
 /* inf-node.c */
 gboolean inf_node_enter_grid (InfNode *node, InfMembership *membership, GError **error);
 gboolean inf_node_take_membership (InfNode *node, InfMembership *membership, GError **error);

@@ -253,6 +253,37 @@ inf_node_drop_membership (InfNode *self)
   g_signal_emit (self, signals[SIGNAL_GRID_CHANGED], 0);
 }
 
+static void
+announce_absence (InfNode *self)
+{
+  InfGossip *gossip = inf_node_get_gossip (self);
+
+  if (gossip && self->absence)
+    inf_gossip_set_away (gossip, inf_absence_get_until_unix_us (self->absence));
+}
+
+static void
+on_absence (gint64 until_unix_us, gpointer data)
+{
+  announce_absence (data);
+}
+
+/**
+ * inf_node_set_away:
+ * @node: a node
+ * @until_unix_us: until when its owner has no use of it, 0 for no longer
+ * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_INVALID
+ */
+gboolean
+inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error)
+{
+  if (node->session)
+    return inf_absence_set (node->absence, until_unix_us, error);
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                       "this node is in contact with no grid, so nobody looks for it");
+  return FALSE;
+}
+
 gboolean
 inf_node_open_session (InfNode *self, GError **error)
 {
@@ -287,7 +318,7 @@ inf_node_open_session (InfNode *self, GError **error)
   inf_node_apply_verdict (self);
   inf_node_apply_limits (self);
   inf_node_came_up (self);
-  inf_node_tell_absence (self);
+  announce_absence (self);
   g_signal_emit (self, signals[SIGNAL_GRID_CHANGED], 0);
   return TRUE;
 }
@@ -376,7 +407,7 @@ inf_node_start (InfNode *node, GError **error)
 {
   probe (node);
   inf_usage_monitor_start (node->resources);
-  inf_node_watch_absence (node);
+  node->absence = inf_absence_new (NULL, on_absence, node);
   inf_traffic_set_limits (node->traffic, &node->settings.rules.traffic);
   inf_owner_set_rules (node->owner, &node->settings.rules);
   if (!inf_identity_get_keypair (node->identity))
