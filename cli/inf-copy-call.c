@@ -63,7 +63,7 @@ on_signal (int number, gpointer user_data)
 }
 
 static void
-run (Call *call)
+wait_for_answer (Call *call)
 {
   g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (FALSE, on_signal, call);
   gulong handler = 0;
@@ -101,7 +101,7 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
   call.progress = shows_progress ? inf_progress_new () : NULL;
   g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_answer,
                      &call);
-  run (&call);
+  wait_for_answer (&call);
   /* the second signal came before the answer, which still has to find its place */
   g_cancellable_cancel (cancellable);
   while (!call.answer && !call.error)

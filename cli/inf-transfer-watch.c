@@ -66,7 +66,7 @@ describe_progress (GVariant *transfer)
 }
 
 static void
-take (Watch *watch, GVariant *transfer)
+take_transfer (Watch *watch, GVariant *transfer)
 {
   const char *id = "";
 
@@ -89,7 +89,7 @@ take (Watch *watch, GVariant *transfer)
 static void
 on_changed (InfDBusFiles1 *files, GVariant *transfer, gpointer user_data)
 {
-  take (user_data, transfer);
+  take_transfer (user_data, transfer);
 }
 
 static void
@@ -116,7 +116,7 @@ on_signal (int number, gpointer user_data)
 
 /* It may have ended before anybody listened. */
 static gboolean
-look (Watch *watch, GError **error)
+find_transfer (Watch *watch, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
 
@@ -125,13 +125,13 @@ look (Watch *watch, GError **error)
   for (gsize i = 0; i < g_variant_n_children (list); i++)
     {
       g_autoptr (GVariant) transfer = g_variant_get_child_value (list, i);
-      take (watch, transfer);
+      take_transfer (watch, transfer);
     }
   return TRUE;
 }
 
 static void
-run (Watch *watch, GDBusConnection *connection)
+wait_for_end (Watch *watch, GDBusConnection *connection)
 {
   gulong closed = g_signal_connect (connection, "closed", G_CALLBACK (on_closed), watch);
 
@@ -166,9 +166,9 @@ inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfe
   watch.loop = g_main_loop_new (NULL, FALSE);
   watch.progress = shows_progress ? inf_progress_new () : NULL;
   handler = g_signal_connect (watch.files, "transfer-changed", G_CALLBACK (on_changed), &watch);
-  is_seen = look (&watch, error);
+  is_seen = find_transfer (&watch, error);
   if (is_seen && !(watch.last && has_ended (watch.last)))
-    run (&watch, inf_client_get_connection (client));
+    wait_for_end (&watch, inf_client_get_connection (client));
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
   g_clear_pointer (&watch.progress, inf_progress_free);

@@ -75,7 +75,7 @@ update_title (InfClientWindow *self)
 }
 
 static void
-update (InfClientWindow *self)
+update_window (InfClientWindow *self)
 {
   place_switcher (self);
   update_title (self);
@@ -135,7 +135,7 @@ inf_client_window_init (InfClientWindow *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->pages));
   g_signal_connect_swapped (self->adaptive, "notify::narrow", G_CALLBACK (place_switcher), self);
-  g_signal_connect_swapped (self->gate, "notify::page", G_CALLBACK (update), self);
+  g_signal_connect_swapped (self->gate, "notify::page", G_CALLBACK (update_window), self);
   g_signal_connect_swapped (self->pages, "notify::visible-child", G_CALLBACK (update_title), self);
   inf_client_window_add_actions (self);
 }
@@ -168,9 +168,9 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   inf_gate_set_service (self->gate, inf_client_model_get_service (model));
   g_signal_connect_object (self->submit, "changed", G_CALLBACK (inf_client_window_update_actions),
                            self, G_CONNECT_SWAPPED);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_window), self);
   g_signal_connect (model, "said", G_CALLBACK (on_said), self);
-  update (self);
+  update_window (self);
   return self;
 }
 

@@ -20,7 +20,7 @@ struct _InfAbsence
 };
 
 static void
-tell (InfAbsence *absence, gint64 until_unix_us)
+report_absence (InfAbsence *absence, gint64 until_unix_us)
 {
   if (until_unix_us == absence->told_unix_us)
     return;
@@ -40,9 +40,9 @@ on_sleep (gboolean sleeps, gpointer data)
   InfAbsence *absence = data;
 
   if (sleeps)
-    tell (absence, MAX (absence->wished_unix_us, g_get_real_time () + SLEEP_US));
+    report_absence (absence, MAX (absence->wished_unix_us, g_get_real_time () + SLEEP_US));
   else
-    tell (absence, wish_that_holds (absence));
+    report_absence (absence, wish_that_holds (absence));
 }
 
 /* By the calendar, which may be moved: so it is looked at now and then. */
@@ -55,7 +55,7 @@ on_timer (gpointer data)
     return G_SOURCE_CONTINUE;
   absence->timer = 0;
   absence->wished_unix_us = 0;
-  tell (absence, 0);
+  report_absence (absence, 0);
   return G_SOURCE_REMOVE;
 }
 
@@ -124,6 +124,6 @@ inf_absence_set (InfAbsence *absence, gint64 until_unix_us, GError **error)
   g_clear_handle_id (&absence->timer, g_source_remove);
   if (until_unix_us != 0)
     absence->timer = g_timeout_add_seconds (CHECK_S, on_timer, absence);
-  tell (absence, until_unix_us);
+  report_absence (absence, until_unix_us);
   return TRUE;
 }

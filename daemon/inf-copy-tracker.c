@@ -89,7 +89,7 @@ find (InfCopyTracker *self, gpointer client, const char *id)
 }
 
 static gboolean
-look (gpointer user_data)
+report_progress (gpointer user_data)
 {
   InfCopyTracker *self = user_data;
   guint64 done_bytes, total_bytes;
@@ -132,7 +132,7 @@ inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id,
   entry->id = g_strdup (id);
   g_ptr_array_add (copies->entries, entry);
   if (!copies->look_id)
-    copies->look_id = g_timeout_add (LOOK_INTERVAL_MS, look, copies);
+    copies->look_id = g_timeout_add (LOOK_INTERVAL_MS, report_progress, copies);
   return inf_copy_ref (entry->copy);
 }
 

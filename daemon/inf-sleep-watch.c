@@ -79,7 +79,7 @@ on_prepare_for_sleep (GDBusConnection *connection, const char *sender, const cha
 }
 
 static void
-begin (InfSleepWatch *watch, GDBusConnection *connection)
+subscribe_to_logind (InfSleepWatch *watch, GDBusConnection *connection)
 {
   watch->connection = g_object_ref (connection);
   watch->subscription = g_dbus_connection_signal_subscribe (
@@ -98,7 +98,7 @@ on_bus (GObject *source, GAsyncResult *result, gpointer data)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   if (connection)
-    begin (data, connection);
+    subscribe_to_logind (data, connection);
   else
     g_debug ("no system bus: %s", error->message);
 }
@@ -121,7 +121,7 @@ inf_sleep_watch_new (GDBusConnection *connection, InfSleepWatchFunc func, gpoint
   watch->lock_fd = -1;
   watch->cancellable = g_cancellable_new ();
   if (connection)
-    begin (watch, connection);
+    subscribe_to_logind (watch, connection);
   else
     g_bus_get (G_BUS_TYPE_SYSTEM, watch->cancellable, on_bus, watch);
   return watch;

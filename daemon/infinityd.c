@@ -147,7 +147,7 @@ add_views (InfBus *bus, InfNode *node, InfWeb *web, GMainLoop *loop)
 
 /* RET_RENEWS: whether this program is to be started again */
 static gboolean
-run (const char *path, gboolean *ret_renews, GError **error)
+run_node (const char *path, gboolean *ret_renews, GError **error)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
   g_autofree char *socket_path = inf_paths_socket (state_dir);
@@ -216,7 +216,7 @@ main (int argc, char **argv)
   signal (SIGPIPE, SIG_IGN);
   raise_descriptor_limit ();
   g_autofree char *path = g_file_read_link ("/proc/self/exe", NULL);
-  gboolean ok = run (path ? path : argv[0], &renews, &error);
+  gboolean ok = run_node (path ? path : argv[0], &renews, &error);
   inf_db_wait_saved ();
   if (ok && !renews)
     return EXIT_SUCCESS;

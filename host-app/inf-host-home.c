@@ -90,7 +90,7 @@ show_amounts (InfHostHome *self)
 }
 
 static void
-update (InfHostHome *self)
+update_home_page (InfHostHome *self)
 {
   if (!inf_host_model_is_up (self->model))
     return;
@@ -234,6 +234,6 @@ inf_host_home_set_model (InfHostHome *self, InfHostModel *model)
   g_signal_connect_swapped (inf_host_model_get_requests (model), "items-changed",
                             G_CALLBACK (show_requests), self);
   show_requests (self);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_home_page), self);
+  update_home_page (self);
 }

@@ -57,7 +57,7 @@ place_switcher (InfHostWindow *self)
 }
 
 static void
-update (InfHostWindow *self)
+update_window (InfHostWindow *self)
 {
   place_switcher (self);
   inf_host_window_update_actions (self);
@@ -115,7 +115,7 @@ inf_host_window_init (InfHostWindow *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->title));
   inf_accessible_follow_stack (GTK_WIDGET (self->pages));
   g_signal_connect_swapped (self->adaptive, "notify::narrow", G_CALLBACK (place_switcher), self);
-  g_signal_connect_swapped (self->gate, "notify::page", G_CALLBACK (update), self);
+  g_signal_connect_swapped (self->gate, "notify::page", G_CALLBACK (update_window), self);
   inf_host_window_add_actions (self);
 }
 
@@ -145,9 +145,9 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   inf_peers_page_set_list (self->peers, self->peer_list);
   inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
   inf_gate_set_service (self->gate, inf_host_model_get_service (model));
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_window), self);
   g_signal_connect (model, "failed", G_CALLBACK (on_failed), self);
-  update (self);
+  update_window (self);
   return self;
 }
 

@@ -55,7 +55,7 @@ write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
 }
 
 static bool
-run (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
+add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
 {
   InfOutputFile file = { .fd = -1 };
   InfSum sum;
@@ -85,5 +85,5 @@ run (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
 int
 main (int argc, char **argv)
 {
-  return inf_integer_task_main (argc, argv, "taskadd", "sum", "sum.txt", run);
+  return inf_integer_task_main (argc, argv, "taskadd", "sum", "sum.txt", add_integers);
 }

@@ -71,7 +71,7 @@ write_product (const InfTask *task, InfOutputFile *file, mpz_t value, size_t max
 }
 
 static bool
-run (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
+multiply_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
 {
   InfOutputFile file = { .fd = -1 };
   InfProduct product;
@@ -99,5 +99,6 @@ run (const InfTask *task, const InfIntegerOptions *options, InfTaskError *error)
 int
 main (int argc, char **argv)
 {
-  return inf_integer_task_main (argc, argv, "taskmult", "product", "product.txt", run);
+  return inf_integer_task_main (argc, argv, "taskmult", "product", "product.txt",
+                                multiply_integers);
 }

@@ -337,7 +337,7 @@ choose_pair_s (const InfTask *task, bool is_quiet)
 }
 
 static void
-run (const InfTask *task, const Options *options, InfTaskError *error)
+measure_and_report (const InfTask *task, const Options *options, InfTaskError *error)
 {
   char summary[128];
   char (*hosts)[INF_PING_HOST_SIZE] = inf_task_alloc ((size_t)task->n_ranks, sizeof *hosts);
@@ -389,6 +389,6 @@ main (int argc, char **argv)
     }
   inf_task_start (&task, "taskping", &argc, &argv);
   if (error.status == INF_TASK_OK)
-    run (&task, &options, &error);
+    measure_and_report (&task, &options, &error);
   return inf_task_finish (&task, &error);
 }

@@ -5,7 +5,7 @@
 static const char text_key[] = "inf-cell-text";
 
 static void
-update (GtkLabel *label, gpointer item)
+update_label (GtkLabel *label, gpointer item)
 {
   InfCellText get_text = g_object_get_data (G_OBJECT (label), text_key);
   g_autofree char *text = get_text (item);
@@ -34,14 +34,14 @@ on_bind (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer use
   GtkLabel *label = GTK_LABEL (gtk_list_item_get_child (list_item));
   gpointer item = gtk_list_item_get_item (list_item);
 
-  g_signal_connect_object (item, "changed", G_CALLBACK (update), label, G_CONNECT_SWAPPED);
-  update (label, item);
+  g_signal_connect_object (item, "changed", G_CALLBACK (update_label), label, G_CONNECT_SWAPPED);
+  update_label (label, item);
 }
 
 static void
 on_unbind (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer user_data)
 {
-  g_signal_handlers_disconnect_by_func (gtk_list_item_get_item (list_item), update,
+  g_signal_handlers_disconnect_by_func (gtk_list_item_get_item (list_item), update_label,
                                         gtk_list_item_get_child (list_item));
 }
 

@@ -59,7 +59,7 @@ static void read_log (InfJobWatch *watch);
 
 /* Ends the wait; the first reason counts. */
 static void
-end (InfJobWatch *watch, GError *error)
+end_wait (InfJobWatch *watch, GError *error)
 {
   if (error && !watch->error && !watch->is_over)
     watch->error = error;
@@ -76,7 +76,7 @@ check_over (InfJobWatch *watch)
   if (watch->output && !watch->is_drained)
     read_log (watch);
   else
-    end (watch, NULL);
+    end_wait (watch, NULL);
 }
 
 static gboolean
@@ -147,12 +147,13 @@ on_closed (GDBusConnection *connection, gboolean peer_vanished, GError *error, g
 {
   InfJobWatch *watch = user_data;
 
-  end (watch, watch->id ? g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                       "infinityd ended while the job was under way; “infinity "
-                                       "job wait %s” starts it and goes on",
-                                       watch->id)
-                        : g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                               "infinityd ended before it took the job"));
+  end_wait (watch, watch->id
+                       ? g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
+                                      "infinityd ended while the job was under way; “infinity "
+                                      "job wait %s” starts it and goes on",
+                                      watch->id)
+                       : g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
+                                              "infinityd ended before it took the job"));
 }
 
 /* A call that was cancelled in inf_job_watch_free() is of no interest any more. */
@@ -162,7 +163,7 @@ end_with_call_error (InfJobWatch *watch, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     g_error_free (error);
   else
-    end (watch, error);
+    end_wait (watch, error);
 }
 
 static void send_cancel (InfJobWatch *watch);
@@ -196,7 +197,7 @@ give_up_output (InfJobWatch *watch, GError *error)
 {
   if (!(watch->flags & INF_JOB_WATCH_CANCEL))
     {
-      end (watch, error);
+      end_wait (watch, error);
       return;
     }
   if (watch->error)
@@ -253,10 +254,11 @@ on_cancel_timeout (gpointer user_data)
   InfJobWatch *watch = user_data;
 
   watch->timeout_source = 0;
-  end (watch, g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
-                           "the job has been cancelled, and has not ended yet; “infinity job show "
-                           "%s” tells more",
-                           watch->id ? watch->id : ""));
+  end_wait (watch,
+            g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
+                         "the job has been cancelled, and has not ended yet; “infinity job show "
+                         "%s” tells more",
+                         watch->id ? watch->id : ""));
   return G_SOURCE_REMOVE;
 }
 
@@ -277,7 +279,7 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_jobs1_call_cancel_finish (watch->jobs, result, &error))
     set_timeout (watch, SETTLE_TIMEOUT_S);
   else if (!watch->is_final && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    end (watch, g_steal_pointer (&error));
+    end_wait (watch, g_steal_pointer (&error));
 }
 
 static void
@@ -298,14 +300,14 @@ on_signal (int number, gpointer user_data)
 
   if (watch->signal)
     {
-      end (watch,
-           g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "left before the job had ended"));
+      end_wait (watch, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+                                            "left before the job had ended"));
       return;
     }
   watch->signal = number;
   if (!(watch->flags & INF_JOB_WATCH_CANCEL))
     {
-      end (watch, NULL);
+      end_wait (watch, NULL);
       return;
     }
   if (watch->progress)

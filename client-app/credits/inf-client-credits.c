@@ -180,7 +180,7 @@ load_if_wanted (InfClientCredits *self)
 }
 
 static void
-update (InfClientCredits *self)
+show_account (InfClientCredits *self)
 {
   const char *root = choose_root (self);
 
@@ -202,7 +202,7 @@ on_search_changed (InfClientCredits *self)
   g_free (self->folded);
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  show_account (self);
 }
 
 static void
@@ -234,7 +234,7 @@ inf_client_credits_map (GtkWidget *widget)
 
   GTK_WIDGET_CLASS (inf_client_credits_parent_class)->map (widget);
   if (self->account)
-    update (self);
+    show_account (self);
 }
 
 static void
@@ -320,8 +320,8 @@ inf_client_credits_set_model (InfClientCredits *self, InfClientModel *model)
   selection = gtk_no_selection_new (g_object_ref (self->shown));
   gtk_column_view_set_model (self->history, GTK_SELECTION_MODEL (selection));
   inf_plot_set_series (self->plot, inf_credit_history_get_series (self->account), INF_PLOT_BALANCE);
-  g_signal_connect_swapped (self->account, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (self->account, "changed", G_CALLBACK (show_account), self);
+  show_account (self);
 }
 
 /* Leaves out what there is no room for. */

@@ -295,7 +295,7 @@ on_properties_changed (InfCreditHistory *self)
 }
 
 static void
-begin (InfCreditHistory *self)
+start_following (InfCreditHistory *self)
 {
   InfDBusCredits1 *credits = inf_service_get_credits (self->service);
   InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
@@ -310,7 +310,7 @@ begin (InfCreditHistory *self)
 }
 
 static void
-end (InfCreditHistory *self)
+stop_following (InfCreditHistory *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
@@ -329,9 +329,9 @@ on_service_state (InfCreditHistory *self)
   gboolean is_up = inf_service_get_state (self->service) == INF_SERVICE_UP;
 
   if (is_up && !self->cancellable)
-    begin (self);
+    start_following (self);
   else if (!is_up && self->cancellable)
-    end (self);
+    stop_following (self);
   emit_changed (self);
 }
 

@@ -63,7 +63,7 @@ choose_page (InfClientFiles *self)
 }
 
 static void
-update (InfClientFiles *self)
+update_files_page (InfClientFiles *self)
 {
   const char *page = choose_page (self);
   guint n_transfers = g_list_model_get_n_items (inf_files_model_get_transfers (self->list));
@@ -80,7 +80,7 @@ static void
 refilter (InfClientFiles *self)
 {
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_files_page (self);
 }
 
 static void
@@ -238,11 +238,11 @@ inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
   gtk_list_view_set_model (self->files, GTK_SELECTION_MODEL (selection));
   gtk_list_box_bind_model (self->transfers, inf_files_model_get_transfers (self->list),
                            make_transfer_row, NULL, NULL);
-  g_signal_connect_swapped (self->list, "changed", G_CALLBACK (update), self);
-  g_signal_connect_swapped (self->shown, "items-changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (self->list, "changed", G_CALLBACK (update_files_page), self);
+  g_signal_connect_swapped (self->shown, "items-changed", G_CALLBACK (update_files_page), self);
   g_signal_connect_swapped (inf_files_model_get_transfers (self->list), "items-changed",
-                            G_CALLBACK (update), self);
-  update (self);
+                            G_CALLBACK (update_files_page), self);
+  update_files_page (self);
 }
 
 /* What there is fits into any width. */

@@ -35,7 +35,7 @@ name_button (GtkWidget *button, char *text)
 }
 
 static void
-update (InfFileRow *self)
+show_file (InfFileRow *self)
 {
   const InfFileFacts *facts = inf_file_item_get_facts (self->item);
   g_autofree char *name = inf_file_words_name (facts->name, facts->sha256);
@@ -123,6 +123,6 @@ inf_file_row_set_item (InfFileRow *self, InfFileItem *item)
   g_set_object (&self->item, item);
   if (!item)
     return;
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (item, "changed", G_CALLBACK (show_file), self);
+  show_file (self);
 }

@@ -25,7 +25,7 @@ struct _InfTransferRow
 G_DEFINE_FINAL_TYPE (InfTransferRow, inf_transfer_row, GTK_TYPE_LIST_BOX_ROW)
 
 static void
-update (InfTransferRow *self)
+show_transfer (InfTransferRow *self)
 {
   const InfTransferFacts *facts = inf_transfer_item_get_facts (self->item);
   g_autofree char *name = inf_file_words_name (facts->name, facts->sha256);
@@ -124,7 +124,7 @@ inf_transfer_row_new (InfTransferItem *item)
   gtk_actionable_set_action_target (GTK_ACTIONABLE (self->accept), "s",
                                     inf_transfer_item_get_facts (item)->id);
   gtk_actionable_set_action_name (GTK_ACTIONABLE (self->accept), "files.accept");
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (item, "changed", G_CALLBACK (show_transfer), self);
+  show_transfer (self);
   return GTK_WIDGET (self);
 }

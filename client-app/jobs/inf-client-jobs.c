@@ -81,7 +81,7 @@ show_summary (InfClientJobs *self)
 }
 
 static void
-update (InfClientJobs *self)
+update_jobs_page (InfClientJobs *self)
 {
   const char *page = choose_page (self);
   const char *problem = inf_job_list_get_problem (self->list);
@@ -112,7 +112,7 @@ on_refilter (gpointer user_data)
 
   self->refilter_id = 0;
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_jobs_page (self);
   return G_SOURCE_REMOVE;
 }
 
@@ -146,7 +146,7 @@ on_search_changed (InfClientJobs *self)
   g_free (self->folded);
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_jobs_page (self);
 }
 
 static void
@@ -159,7 +159,7 @@ on_chip_toggled (InfClientJobs *self, GtkToggleButton *button)
     return;
   g_settings_set_string (self->settings, "jobs-filter", self->chosen);
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_jobs_page (self);
 }
 
 static void
@@ -197,7 +197,7 @@ static void
 on_retry (InfClientJobs *self)
 {
   inf_job_list_reload (self->list);
-  update (self);
+  update_jobs_page (self);
 }
 
 static void
@@ -355,14 +355,14 @@ inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model, GSettings
   inf_job_page_set_model (self->job, model);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (on_model_changed), self);
   g_signal_connect_swapped (self->list, "job-changed", G_CALLBACK (on_job_changed), self);
-  g_signal_connect_swapped (self->list, "loaded", G_CALLBACK (update), self);
-  g_signal_connect_swapped (self->selection, "items-changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (self->list, "loaded", G_CALLBACK (update_jobs_page), self);
+  g_signal_connect_swapped (self->selection, "items-changed", G_CALLBACK (update_jobs_page), self);
   g_signal_connect_swapped (self->selection, "notify::selected",
                             G_CALLBACK (inf_client_jobs_update_actions), self);
   g_signal_connect_swapped (gtk_column_view_get_sorter (self->view), "changed",
                             G_CALLBACK (on_sorted), self);
   on_model_changed (self);
-  update (self);
+  update_jobs_page (self);
 }
 
 /* Returns: (transfer none) (nullable): the job that actions are about */

@@ -206,7 +206,7 @@ show_details (InfJobPage *self, const InfJobFacts *facts)
 }
 
 static void
-update (InfJobPage *self)
+show_job (InfJobPage *self)
 {
   const InfJobFacts *facts;
   const char *page = self->item ? "job" : inf_job_list_is_loaded (self->list) ? "gone" : "loading";
@@ -257,7 +257,7 @@ find_item (InfJobPage *self)
   if (!self->item)
     return;
   g_object_ref (self->item);
-  g_signal_connect_swapped (self->item, "changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (self->item, "changed", G_CALLBACK (show_job), self);
   start_reading (self);
 }
 
@@ -267,7 +267,7 @@ on_list_changed (InfJobPage *self)
   if (self->item || !self->id)
     return;
   find_item (self);
-  update (self);
+  show_job (self);
 }
 
 static void
@@ -467,7 +467,7 @@ inf_job_page_set_id (InfJobPage *self, const char *id)
     return;
   self->id = g_strdup (id);
   find_item (self);
-  update (self);
+  show_job (self);
 }
 
 /* Shows the log, and puts the cursor where one searches it. */

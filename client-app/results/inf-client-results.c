@@ -84,7 +84,7 @@ is_result_shown (InfClientResults *self)
 }
 
 static void
-update (InfClientResults *self)
+update_results_page (InfClientResults *self)
 {
   const char *page;
 
@@ -105,7 +105,7 @@ on_search_changed (InfClientResults *self)
   g_free (self->folded);
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_results_page (self);
 }
 
 static void
@@ -121,7 +121,7 @@ static void
 on_back (InfClientResults *self)
 {
   gtk_stack_set_visible_child_name (self->stack, choose_page (self));
-  update (self);
+  update_results_page (self);
   gtk_widget_grab_focus (GTK_WIDGET (self->view));
 }
 
@@ -293,9 +293,9 @@ inf_client_results_set_model (InfClientResults *self, InfClientModel *model)
   self->shown = G_LIST_MODEL (gtk_sort_list_model_new (G_LIST_MODEL (filtered), sorter));
   selection = gtk_no_selection_new (g_object_ref (self->shown));
   gtk_list_view_set_model (self->view, GTK_SELECTION_MODEL (selection));
-  g_signal_connect_swapped (self->shown, "items-changed", G_CALLBACK (update), self);
-  g_signal_connect_swapped (self->list, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (self->shown, "items-changed", G_CALLBACK (update_results_page), self);
+  g_signal_connect_swapped (self->list, "changed", G_CALLBACK (update_results_page), self);
+  update_results_page (self);
 }
 
 /* What there is fits into any width. */
@@ -316,7 +316,7 @@ inf_client_results_show_result (InfClientResults *self, const char *name)
 {
   g_free (self->awaited);
   self->awaited = g_strdup (name);
-  update (self);
+  update_results_page (self);
 }
 
 /* Puts the cursor where one searches. */

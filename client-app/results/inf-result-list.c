@@ -93,7 +93,7 @@ on_result_changed (InfDBusResults1 *results, const char *name, gpointer user_dat
 }
 
 static void
-end (InfResultList *self)
+stop_following (InfResultList *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
@@ -114,7 +114,7 @@ on_service_state (InfResultList *self)
     }
   else if (inf_service_get_state (self->service) != INF_SERVICE_UP && self->cancellable)
     {
-      end (self);
+      stop_following (self);
       emit_changed (self);
     }
 }
@@ -126,7 +126,7 @@ inf_result_list_dispose (GObject *object)
 
   if (self->service)
     g_signal_handlers_disconnect_by_data (self->service, self);
-  end (self);
+  stop_following (self);
   g_clear_object (&self->service);
   g_clear_object (&self->items);
   G_OBJECT_CLASS (inf_result_list_parent_class)->dispose (object);

@@ -79,7 +79,7 @@ update_actions (InfResultPage *self)
 }
 
 static void
-update (InfResultPage *self)
+show_result (InfResultPage *self)
 {
   g_autoptr (GArray) marks = g_array_new (FALSE, FALSE, sizeof (InfOutputMark));
   guint64 size_bytes = add_up (self->item, marks);
@@ -463,13 +463,13 @@ inf_result_page_show (InfResultPage *self, InfResultItem *item)
 
   forget_item (self);
   self->item = g_object_ref (item);
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (item, "changed", G_CALLBACK (show_result), self);
   selection = gtk_single_selection_new (g_object_ref (inf_result_item_get_outputs (item)));
   select_report (selection);
   g_signal_connect (selection, "notify::selected-item", G_CALLBACK (on_selected), self);
   gtk_list_view_set_model (self->outputs, GTK_SELECTION_MODEL (selection));
   on_selected (selection, NULL, self);
-  update (self);
+  show_result (self);
   if (self->checked != item)
     check (self);
   gtk_widget_grab_focus (GTK_WIDGET (self->outputs));

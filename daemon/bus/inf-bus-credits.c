@@ -5,7 +5,7 @@
 /* At each change of the ledger, so that whoever hears of a job's end, say, finds its cost here.
  * What changes before the main loop goes on is told as one: the skeleton does that. */
 static void
-update (InfNode *node, gpointer user_data)
+export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusCredits1 *skeleton = user_data;
   InfLedger *ledger = inf_node_get_ledger (node);
@@ -42,8 +42,8 @@ inf_bus_credits_new (InfNode *node)
   InfDBusCredits1 *skeleton = inf_dbus_credits1_skeleton_new ();
 
   g_signal_connect (skeleton, "handle-history", G_CALLBACK (handle_history), node);
-  g_signal_connect_object (node, "credits-changed", G_CALLBACK (update), skeleton, 0);
-  g_signal_connect_object (node, "grid-changed", G_CALLBACK (update), skeleton, 0);
-  update (node, skeleton);
+  g_signal_connect_object (node, "credits-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
+  export_properties (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

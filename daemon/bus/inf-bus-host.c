@@ -29,7 +29,7 @@ describe_past_lease (const InfPastLease *lease)
 }
 
 static void
-update (InfNode *node, gpointer user_data)
+export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusHost1 *skeleton = user_data;
   const char *obstacle = inf_node_get_obstacle (node);
@@ -66,7 +66,7 @@ on_grid_changed (InfNode *node, gpointer user_data)
 
   if (host)
     g_signal_connect_object (host, "lease-changed", G_CALLBACK (on_lease_changed), user_data, 0);
-  update (node, user_data);
+  export_properties (node, user_data);
 }
 
 static gboolean
@@ -346,8 +346,8 @@ inf_bus_host_new (InfNode *node)
   g_signal_connect (skeleton, "handle-resume", G_CALLBACK (handle_resume), node);
   g_signal_connect (skeleton, "handle-get-sensors", G_CALLBACK (handle_get_sensors), node);
   g_signal_connect_object (node, "leases-used", G_CALLBACK (on_leases_used), skeleton, 0);
-  g_signal_connect_object (node, "state-changed", G_CALLBACK (update), skeleton, 0);
-  g_signal_connect_object (node, "capacity-changed", G_CALLBACK (update), skeleton, 0);
+  g_signal_connect_object (node, "state-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
   on_grid_changed (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

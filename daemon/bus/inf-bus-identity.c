@@ -8,7 +8,7 @@
  * without wiping it, and in the node, which wipes it. */
 
 static void
-update (InfNode *node, gpointer user_data)
+export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusIdentity1 *skeleton = user_data;
   InfIdentity *identity = inf_node_get_identity (node);
@@ -162,7 +162,7 @@ inf_bus_identity_new (InfNode *node)
   g_signal_connect (skeleton, "handle-change-passphrase", G_CALLBACK (handle_change), node);
   g_signal_connect (skeleton, "handle-export", G_CALLBACK (handle_export), node);
   g_signal_connect (skeleton, "handle-import", G_CALLBACK (handle_import), node);
-  g_signal_connect_object (node, "identity-changed", G_CALLBACK (update), skeleton, 0);
-  update (node, skeleton);
+  g_signal_connect_object (node, "identity-changed", G_CALLBACK (export_properties), skeleton, 0);
+  export_properties (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

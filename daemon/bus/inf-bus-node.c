@@ -26,7 +26,7 @@ inf_bus_require_grid (InfNode *node, GDBusMethodInvocation *invocation)
 }
 
 static void
-update (InfNode *node, gpointer user_data)
+export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusNode1 *skeleton = user_data;
   InfMembership *membership = inf_node_get_membership (node);
@@ -274,14 +274,14 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect (skeleton, "handle-disconnect", G_CALLBACK (handle_disconnect), view);
   g_signal_connect (skeleton, "handle-set-away", G_CALLBACK (handle_set_away), view);
   g_signal_connect (skeleton, "handle-quit", G_CALLBACK (handle_quit), view);
-  g_signal_connect_object (node, "grid-changed", G_CALLBACK (update), skeleton, 0);
-  g_signal_connect_object (node, "capacity-changed", G_CALLBACK (update), skeleton, 0);
+  g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "peer-changed", G_CALLBACK (on_peer), skeleton, 0);
   g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer), skeleton, 0);
   inf_bus_peers_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   g_signal_connect_object (node, "state-changed", G_CALLBACK (update_state), skeleton, 0);
   g_signal_connect_object (node, "identity-changed", G_CALLBACK (on_identity_changed), skeleton, 0);
-  update (node, skeleton);
+  export_properties (node, skeleton);
   update_state (node, skeleton);
   on_identity_changed (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -26,7 +26,7 @@ describe (const InfPeerId *id, gpointer user_data)
 }
 
 static void
-tell (InfPeerNewsType type, const InfPeerId *id, GVariant *fields, gpointer user_data)
+emit_peer_news (InfPeerNewsType type, const InfPeerId *id, GVariant *fields, gpointer user_data)
 {
   static const char *const signals[] = {
     [INF_PEER_NEWS_JOINED] = "PeerJoined",
@@ -132,7 +132,7 @@ inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
 
   peers->node = node;
   peers->subscribers = inf_bus_subscribers_new (NULL, NULL);
-  peers->news = inf_peer_news_new (describe, tell, peers);
+  peers->news = inf_peer_news_new (describe, emit_peer_news, peers);
   g_object_set_data_full (G_OBJECT (skeleton), "peers", peers, peers_free);
   g_signal_connect (skeleton, "handle-subscribe-peers", G_CALLBACK (handle_subscribe), peers);
   g_signal_connect (skeleton, "handle-unsubscribe-peers", G_CALLBACK (handle_unsubscribe), peers);

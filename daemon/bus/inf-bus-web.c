@@ -3,7 +3,7 @@
 #include "inf-dbus.h"
 
 static void
-update (InfDBusWeb1 *skeleton, InfWeb *web)
+export_properties (InfDBusWeb1 *skeleton, InfWeb *web)
 {
   inf_dbus_web1_set_address (skeleton, inf_web_get_address (web));
   inf_dbus_web1_set_fingerprint (skeleton, inf_web_get_fingerprint (web));
@@ -39,7 +39,7 @@ handle_listen (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const c
   GError *error = NULL;
   gboolean is_listening = inf_web_listen (web, address, is_plain, &error);
 
-  update (skeleton, web);
+  export_properties (skeleton, web);
   if (is_listening)
     inf_dbus_web1_complete_listen (skeleton, invocation, inf_web_get_address (web),
                                    inf_web_get_fingerprint (web));
@@ -62,6 +62,6 @@ inf_bus_web_new (InfWeb *web)
   g_signal_connect (skeleton, "handle-make-login", G_CALLBACK (handle_make_login), web);
   g_signal_connect (skeleton, "handle-make-token", G_CALLBACK (handle_make_token), web);
   g_signal_connect (skeleton, "handle-listen", G_CALLBACK (handle_listen), web);
-  update (skeleton, web);
+  export_properties (skeleton, web);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

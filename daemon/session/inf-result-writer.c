@@ -145,8 +145,8 @@ has (InfJob *job, const InfJobHost *host, gpointer writer)
 }
 
 static gboolean
-take (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement, gpointer writer,
-      GError **error)
+take_outputs (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement,
+              gpointer writer, GError **error)
 {
   InfResultWriter *self = writer;
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
@@ -539,7 +539,7 @@ keep (InfJob *job, GTask *task, gpointer writer)
 InfJobKeeper
 inf_result_writer_get_keeper (InfResultWriter *writer)
 {
-  return (InfJobKeeper){ .has = has, .take = take, .keep = keep, .user_data = writer };
+  return (InfJobKeeper){ .has = has, .take = take_outputs, .keep = keep, .user_data = writer };
 }
 
 /**

@@ -92,7 +92,7 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
 /* Looks at all processes below all leases, which costs some milliseconds; not at all where nothing
  * runs. */
 static void
-look (InfUsageMonitor *self)
+measure_leases (InfUsageMonitor *self)
 {
   g_autoptr (GPtrArray) leases = self->host ? inf_lender_list (self->host) : NULL;
   g_autoptr (InfProcessTree) tree = NULL;
@@ -161,7 +161,7 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   InfSample sample = { .time_unix_us = g_get_real_time () };
   guint64 memory = 0;
 
-  look (self);
+  measure_leases (self);
   set_baseline (self, baseline);
   guint64 total = more_than (baseline->times.total, before.times.total);
   gint64 passed_us = baseline->at_us - before.at_us;
@@ -336,7 +336,7 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
     g_clear_handle_id (&resources->second_timer, g_source_remove);
   else if (resources->second_timer == 0)
     {
-      look (resources);
+      measure_leases (resources);
       set_baseline (resources, &resources->second);
       resources->second_timer = g_timeout_add (1000, on_second, resources);
     }
@@ -351,7 +351,7 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
 guint64
 inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
 {
-  look (resources);
+  measure_leases (resources);
   return resources->jobs_ticks;
 }
 
@@ -368,7 +368,7 @@ inf_usage_monitor_look_at_lease (InfUsageMonitor *resources, InfHostLease *lease
 {
   Usage *usage;
 
-  look (resources);
+  measure_leases (resources);
   usage = g_hash_table_lookup (resources->usages, lease);
   *ret_cpu_milli = usage ? usage->cpu_milli : -1;
   *ret_memory_bytes = usage ? usage->memory_bytes : -1;

@@ -172,7 +172,7 @@ inf_owner_files_free (InfOwnerFiles *owner_files)
 }
 
 static void
-tell (InfOwnerFiles *owner_files, const InfKeptFile *file, gboolean is_here)
+report_change (InfOwnerFiles *owner_files, const InfKeptFile *file, gboolean is_here)
 {
   if (owner_files->changed)
     owner_files->changed (file, is_here, owner_files->changed_data);
@@ -248,7 +248,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
     }
   if (save (owner_files, error))
     {
-      tell (owner_files, inf_owner_files_look (owner_files, id), TRUE);
+      report_change (owner_files, inf_owner_files_look (owner_files, id), TRUE);
       return TRUE;
     }
   if (present)
@@ -305,7 +305,7 @@ inf_owner_files_take (InfOwnerFiles *owner_files, const InfObjectId *id, GError 
       insert (owner_files, id, name, added_unix_us);
       return FALSE;
     }
-  tell (owner_files, &(InfKeptFile){ .id = *id, .name = name }, FALSE);
+  report_change (owner_files, &(InfKeptFile){ .id = *id, .name = name }, FALSE);
   inf_store_unpin (owner_files->store, id);
   return TRUE;
 }
@@ -323,7 +323,7 @@ inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const c
     inf_store_pin (owner_files->store, id);
   InfKeptFile *file = insert (owner_files, id, name, added_unix_us);
   file->is_in_folder = TRUE;
-  tell (owner_files, file, TRUE);
+  report_change (owner_files, file, TRUE);
   inf_store_tell (owner_files->store, id, TRUE);
 }
 
@@ -336,7 +336,7 @@ inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
   if (!file || !file->is_in_folder)
     return;
   g_hash_table_steal (owner_files->files, id);
-  tell (owner_files, file, FALSE);
+  report_change (owner_files, file, FALSE);
   inf_store_unpin (owner_files->store, id);
   file_free (file);
 }

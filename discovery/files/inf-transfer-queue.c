@@ -186,7 +186,7 @@ inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files)
 }
 
 static void
-tell (Work *work)
+emit_changed (Work *work)
 {
   g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->told);
 }
@@ -226,7 +226,7 @@ answer_offer (Work *work, InfTransferState state)
 }
 
 static void
-end (Work *work, InfTransferState state, const char *message)
+end_transfer (Work *work, InfTransferState state, const char *message)
 {
   g_autoptr (InfTransferQueue) self = g_object_ref (work->transfers);
 
@@ -239,7 +239,7 @@ end (Work *work, InfTransferState state, const char *message)
   g_cancellable_cancel (work->cancellable);
   if (!work->sender)
     inf_store_unpin (self->store, &work->told.object);
-  tell (work);
+  emit_changed (work);
   forget_old (self);
 }
 
@@ -271,11 +271,11 @@ finish (Work *work, const GError *error)
 {
   g_clear_pointer (&work->saving, inf_copy_unref);
   if (!error)
-    end (work, INF_TRANSFER_DONE, NULL);
+    end_transfer (work, INF_TRANSFER_DONE, NULL);
   else if (inf_error_is_cancelled (error))
-    end (work, INF_TRANSFER_CANCELLED, NULL);
+    end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
   else
-    end (work, INF_TRANSFER_FAILED, error->message);
+    end_transfer (work, INF_TRANSFER_FAILED, error->message);
 }
 
 static void
@@ -334,7 +334,7 @@ arrive (Work *work)
   g_cancellable_cancel (work->cancellable);
   if (inf_store_look (work->transfers->store, &work->told.object, &object))
     work->told.size_bytes = work->told.got_bytes = object.size_bytes;
-  tell (work);
+  emit_changed (work);
   work->saving = inf_copy_new ();
   if (work->offer)
     in_thread (work, save_in_thread, on_saved);
@@ -370,7 +370,7 @@ on_progress (const InfMovement *movement, gpointer user_data)
   if (movement->got_bytes < attempt->size_bytes
       && !inf_traffic_check_month (inf_files_get_traffic (work->transfers->files), &error))
     {
-      end (work, INF_TRANSFER_FAILED, error->message);
+      end_transfer (work, INF_TRANSFER_FAILED, error->message);
       return;
     }
   work->told.n_sources = movement->n_sources;
@@ -386,7 +386,7 @@ on_progress (const InfMovement *movement, gpointer user_data)
       if (inf_peer_id_equal (inf_endpoint_get_peer_id (source->peer->endpoint), &movement->source))
         set_source (work, source);
     }
-  tell (work);
+  emit_changed (work);
 }
 
 static void
@@ -447,7 +447,7 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   attempt->work = work_hold (work);
   attempt->size_bytes = found->size_bytes;
   g_ptr_array_add (work->attempts, attempt);
-  tell (work);
+  emit_changed (work);
   attempt->fetch = inf_files_fetch_async (files, peer->endpoint, &object, 1, work->cancellable,
                                           on_progress, attempt, on_fetched, attempt);
   inf_files_make_resumable (files, attempt->fetch);
@@ -522,13 +522,13 @@ look_on (Work *work)
   if (work->n_asked == 0)
     {
       g_autofree char *problem = g_steal_pointer (&work->told.message);
-      end (work, INF_TRANSFER_FAILED,
-           problem ? problem : "none of the peers that are here now has this file");
+      end_transfer (work, INF_TRANSFER_FAILED,
+                    problem ? problem : "none of the peers that are here now has this file");
     }
   else if (work->told.state != INF_TRANSFER_LOOKING)
     {
       work->told.state = INF_TRANSFER_LOOKING;
-      tell (work);
+      emit_changed (work);
     }
 }
 
@@ -612,7 +612,7 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
   work->told.to = g_strdup (to);
   /* whoever else lets go of it meanwhile does not take it along */
   inf_store_pin (transfers->store, object);
-  tell (work);
+  emit_changed (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
   return &work->told;
 }
@@ -658,7 +658,7 @@ inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error
           return TRUE;
         }
       g_clear_pointer (&work->told.message, g_free);
-      end (work, INF_TRANSFER_CANCELLED, NULL);
+      end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
       return TRUE;
     }
   g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no transfer %u is under way", id);
@@ -714,7 +714,7 @@ on_offer_withdrawn (GCancellable *cancellable, gpointer user_data)
   Work *work = user_data;
 
   if (!work->saving)
-    end (work, INF_TRANSFER_FAILED, "its sender has given up");
+    end_transfer (work, INF_TRANSFER_FAILED, "its sender has given up");
   return G_SOURCE_REMOVE;
 }
 
@@ -764,7 +764,7 @@ on_offered (InfLinkCall *call, gpointer user_data)
   work->offer_watch = g_cancellable_source_new (inf_link_call_get_cancellable (call));
   g_source_set_callback (work->offer_watch, G_SOURCE_FUNC (on_offer_withdrawn), work, NULL);
   g_source_attach (work->offer_watch, NULL);
-  tell (work);
+  emit_changed (work);
 }
 
 /**
@@ -842,7 +842,7 @@ inf_transfer_queue_close (InfTransferQueue *transfers, const char *why)
       if (work->saving)
         inf_copy_cancel (work->saving);
       else if (!has_ended (work))
-        end (work, INF_TRANSFER_FAILED, why);
+        end_transfer (work, INF_TRANSFER_FAILED, why);
     }
   transfers->links = NULL;
   transfers->files = NULL;

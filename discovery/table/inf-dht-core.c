@@ -80,7 +80,7 @@ struct _InfDhtCore
 /* Orders of takeovers have the shard's number as id. */
 #define FIRST_ID 1000
 
-static void begin (InfDhtCore *self, Operation *operation, gint64 now_us);
+static void begin_operation (InfDhtCore *self, Operation *operation, gint64 now_us);
 
 void
 inf_dht_order_clear (InfDhtOrder *order)
@@ -160,7 +160,7 @@ finish (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 now_
 
   Operation *next = g_queue_peek_head (queue);
   if (next)
-    begin (self, next, now_us);
+    begin_operation (self, next, now_us);
   else
     g_hash_table_remove (self->queues, key);
 }
@@ -216,7 +216,7 @@ begin_step (Operation *operation, Phase phase)
 
 /* Asks this node first: so the number is on disk before others hear it, and none is used twice. */
 static void
-begin (InfDhtCore *self, Operation *operation, gint64 now_us)
+begin_operation (InfDhtCore *self, Operation *operation, gint64 now_us)
 {
   const InfDhtEpoch *epoch = inf_dht_replica_get_epoch (self->replica);
   guint shard = inf_dht_shard_of (operation->order.key);
@@ -475,7 +475,7 @@ add_operation (InfDhtCore *self, Operation *operation, gint64 now_us)
     }
   g_queue_push_tail (queue, operation);
   if (queue->length == 1)
-    begin (self, operation, now_us);
+    begin_operation (self, operation, now_us);
 }
 
 /**
@@ -604,7 +604,7 @@ inf_dht_core_wake (InfDhtCore *core, gint64 now_us)
       Operation *operation
           = g_hash_table_lookup (core->operations, &g_array_index (ids, guint64, i));
       if (operation)
-        begin (core, operation, now_us);
+        begin_operation (core, operation, now_us);
     }
   if (core->look_us == 0)
     inf_dht_takeovers_begin (core->takeovers, now_us);

@@ -357,7 +357,7 @@ find_keeper (InfDht *self)
 }
 
 static gboolean
-look (gpointer user_data)
+review_epoch (gpointer user_data)
 {
   InfDht *self = user_data;
   gboolean is_founder = inf_peer_id_equal (inf_dht_get_self (self), &self->founder);
@@ -394,7 +394,7 @@ look_soon (gpointer user_data)
   InfDht *self = user_data;
 
   self->soon_timer = 0;
-  look (self);
+  review_epoch (self);
   return G_SOURCE_REMOVE;
 }
 
@@ -429,11 +429,11 @@ inf_dht_news_start (InfDht *dht)
   dht->planner = inf_dht_planner_new ();
   dht->reports = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, g_free);
   dht->exchanging = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  dht->news_timer = g_timeout_add_seconds (LOOK_S, look, dht);
+  dht->news_timer = g_timeout_add_seconds (LOOK_S, review_epoch, dht);
   inf_links_add_method (dht->links, INF_DHT_METHOD_NEWS, INF_LINK_METHOD_MEMBERS, on_news,
                         inf_dht_ref (dht), (GDestroyNotify)inf_dht_unref);
   dht->joined_id = g_signal_connect (dht->gossip, "peer-joined", G_CALLBACK (on_peer_joined), dht);
-  look (dht);
+  review_epoch (dht);
 }
 
 void

@@ -113,7 +113,7 @@ enum
 static guint signals[N_SIGNALS];
 
 static void connect_to (InfChatVisit *self, InfEndpoint *server);
-static void look (InfChatVisit *self);
+static void look_for_room (InfChatVisit *self);
 static void lose (InfChatVisit *self);
 static void start_pair_later (InfChatVisit *self);
 
@@ -241,7 +241,7 @@ drop_pair (InfChatVisit *self)
 }
 
 static void
-end (InfChatVisit *self)
+end_visit (InfChatVisit *self)
 {
   guint *timers[] = { &self->timer, &self->pair_timer, &self->absence_timer, &self->reached_timer };
 
@@ -262,14 +262,14 @@ end (InfChatVisit *self)
 static void
 end_with_reason (InfChatVisit *self, const char *why)
 {
-  end (self);
+  end_visit (self);
   emit_text (self, "closed", "text", why);
 }
 
 static void
 inf_chat_visit_dispose (GObject *object)
 {
-  end (INF_CHAT_VISIT (object));
+  end_visit (INF_CHAT_VISIT (object));
   G_OBJECT_CLASS (inf_chat_visit_parent_class)->dispose (object);
 }
 
@@ -619,7 +619,7 @@ look_again (gpointer user_data)
   InfChatVisit *self = user_data;
 
   self->timer = 0;
-  look (self);
+  look_for_room (self);
   return G_SOURCE_REMOVE;
 }
 
@@ -845,7 +845,7 @@ on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!self->chat)
     return;
   if (inf_chat_open_finish (self->chat, result, &error))
-    look (self);
+    look_for_room (self);
   else
     end_with_reason (self, error->message);
 }
@@ -904,7 +904,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-look (InfChatVisit *self)
+look_for_room (InfChatVisit *self)
 {
   const char *name = self->charter ? self->charter->name
                      : self->name  ? self->name
@@ -954,7 +954,7 @@ inf_chat_visit_new (InfChat *chat, const char *room)
   self->chat = inf_chat_ref (chat);
   self->name = g_strdup (room);
   inf_chat_add_listener (chat, on_told, self);
-  look (self);
+  look_for_room (self);
   return self;
 }
 
@@ -967,7 +967,7 @@ inf_chat_visit_new (InfChat *chat, const char *room)
 void
 inf_chat_visit_end (InfChatVisit *visit)
 {
-  end (visit);
+  end_visit (visit);
 }
 
 /* One to one */
@@ -1003,7 +1003,7 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-tell (InfChatVisit *self, InfChatMessage *message, const char *name)
+send_privately (InfChatVisit *self, InfChatMessage *message, const char *name)
 {
   Telling *telling = g_new (Telling, 1);
 
@@ -1050,7 +1050,7 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
   visit->last_said = number;
   if (verb == INF_CHAT_TOLD)
     {
-      tell (visit, message, whom);
+      send_privately (visit, message, whom);
       return TRUE;
     }
   Said *said = g_new0 (Said, 1);

@@ -24,7 +24,7 @@ refuse (GError **error, InfError code, const char *why)
 }
 
 static gboolean
-take (guint64 *from, guint64 amount_ucredits, InfError code, const char *what, GError **error)
+deduct (guint64 *from, guint64 amount_ucredits, InfError code, const char *what, GError **error)
 {
   if (*from < amount_ucredits)
     {
@@ -61,7 +61,7 @@ apply_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, G
 {
   if (subject->is_spent)
     return refuse (error, INF_ERROR_EXISTS, "this lease is settled already");
-  return take (&account->balance_ucredits, amount, INF_ERROR_NO_CREDITS, "free", error)
+  return deduct (&account->balance_ucredits, amount, INF_ERROR_NO_CREDITS, "free", error)
          && put (&account->escrowed_ucredits, amount, error)
          && put (&subject->escrowed_ucredits, amount, error);
 }
@@ -69,9 +69,9 @@ apply_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, G
 static gboolean
 leave_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, GError **error)
 {
-  if (!take (&subject->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside for this lease",
-             error)
-      || !take (&account->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside", error))
+  if (!deduct (&subject->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside for this lease",
+               error)
+      || !deduct (&account->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside", error))
     return FALSE;
   subject->is_spent = subject->escrowed_ucredits == 0;
   return TRUE;

@@ -92,7 +92,7 @@ add (InfSandboxReport *report, const char *name, gboolean works, gboolean needed
 
 /* The output of a program, or NULL and why there is none. */
 static char *
-run (const char *const *argv, GError **error)
+capture_output (const char *const *argv, GError **error)
 {
   g_autoptr (GSubprocess) process = g_subprocess_newv (
       argv, G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_MERGE, error);
@@ -138,7 +138,7 @@ probe_helper (InfSandboxReport *report)
   g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
   const char *argv[] = { helper, "--self-test", NULL };
   g_autoptr (GError) error = NULL;
-  g_autofree char *output = run (argv, &error);
+  g_autofree char *output = capture_output (argv, &error);
   g_autofree char *namespaces = NULL;
   g_autofree char *network = NULL;
   g_autofree char *cgroups = NULL;
@@ -233,7 +233,7 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
 {
   const char *argv[] = { "bwrap", "--version", NULL };
   g_autoptr (GError) error = NULL;
-  g_autofree char *version = run (argv, &error);
+  g_autofree char *version = capture_output (argv, &error);
   gboolean works = version && helper_works && try_sandbox (&error);
   g_autofree char *remedy = version ? inf_namespaces_remedy () : g_strdup (INSTALL "bubblewrap");
 

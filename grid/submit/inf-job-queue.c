@@ -205,7 +205,7 @@ on_finished (InfJobRunner *runner, gpointer user_data)
 }
 
 static void
-run (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
+start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
   InfJobRunner *runner = inf_job_runner_new (self->context, job, &self->keeper);
 
@@ -242,7 +242,7 @@ inf_job_queue_resume (InfJobQueue *jobs)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (unfinished, i);
       if (job)
-        run (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
+        start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
     }
 }
 
@@ -441,7 +441,7 @@ inf_job_queue_submit (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, GErr
   g_autoptr (InfJob) job = inf_job_new (id, name, spec, g_get_real_time ());
   if (!inf_job_store_put (jobs->context->job_store, job, error))
     return NULL;
-  run (jobs, job, g_steal_pointer (&owned), INF_JOB_EVENT_SUBMITTED);
+  start_runner (jobs, job, g_steal_pointer (&owned), INF_JOB_EVENT_SUBMITTED);
   return g_steal_pointer (&job);
 }
 
@@ -641,7 +641,7 @@ inf_job_queue_keep (InfJobQueue *jobs, InfJob *job, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "this node is shutting down");
       return FALSE;
     }
-  run (jobs, job, NULL, INF_JOB_EVENT_KEEP_REQUESTED);
+  start_runner (jobs, job, NULL, INF_JOB_EVENT_KEEP_REQUESTED);
   return TRUE;
 }
 

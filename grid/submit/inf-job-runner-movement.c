@@ -6,7 +6,7 @@
 #define HASHING_INTERVAL_S 1
 
 static void
-tell (InfJobRunner *self, const char *text)
+report_movement (InfJobRunner *self, const char *text)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_MOVED, .text = text };
   GHashTableIter iter;
@@ -31,7 +31,7 @@ on_hashing_timer (gpointer user_data)
   self->hashed_bytes = done_bytes;
   g_autofree char *done = g_format_size (done_bytes);
   g_autofree char *text = g_strdup_printf ("reading files: %s", done);
-  tell (self, text);
+  report_movement (self, text);
   return G_SOURCE_CONTINUE;
 }
 
@@ -94,5 +94,5 @@ inf_job_runner_tell_moved (InfJobRunner *runner)
       = n_moving == 0
             ? g_strdup_printf ("files: %s", amount)
             : g_strdup_printf ("files %s %s: %s%s", is_home ? "from" : "to", whom, amount, at);
-  tell (runner, text);
+  report_movement (runner, text);
 }

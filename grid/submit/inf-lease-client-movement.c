@@ -30,7 +30,7 @@ on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static gboolean
-look (gpointer user_data)
+ask_for_progress (gpointer user_data)
 {
   InfLeaseClient *self = user_data;
 
@@ -58,7 +58,7 @@ inf_lease_client_reassure (InfLeaseClient *client)
   if (!client->lease || now_us < client->reassured_us + REASSURE_INTERVAL_US)
     return;
   client->reassured_us = now_us;
-  look (client);
+  ask_for_progress (client);
 }
 
 /* As inf_lease_client_ask(), without a time-out; inf_lease_client_take_late_reply() ends it. */
@@ -69,7 +69,7 @@ inf_lease_client_ask_patiently (InfLeaseClient *self, const char *method, GBytes
 {
   self->moved = (InfLeaseMoved){ 0 };
   g_clear_handle_id (&self->look_timer, g_source_remove);
-  self->look_timer = g_timeout_add_seconds (LOOK_INTERVAL_S, look, self);
+  self->look_timer = g_timeout_add_seconds (LOOK_INTERVAL_S, ask_for_progress, self);
   inf_lease_client_ask (self, method, request, G_MAXINT32, cancellable, callback, task);
 }
 

@@ -113,7 +113,7 @@ inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoint, const char *
 static void poll_meter (InfLeasePayer *self);
 
 static void
-end (InfLeasePayer *self, InfError code, const char *reason)
+end_payments (InfLeasePayer *self, InfError code, const char *reason)
 {
   inf_lease_payer_finish (self);
   g_signal_emit (self, signals[SIGNAL_ENDED], 0, (int)code, reason);
@@ -134,7 +134,7 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_meter_client_acknowledged (self->meter, paid.accepted_ucredits, g_get_monotonic_time ());
   else if (inf_error_is_refused (error) || inf_error_is_not_found (error))
     {
-      end (self, INF_ERROR_REFUSED, error->message);
+      end_payments (self, INF_ERROR_REFUSED, error->message);
       return;
     }
   self->must_resend = !reply;
@@ -155,7 +155,7 @@ send_voucher (InfLeasePayer *self)
   if (error)
     {
       if (!inf_db_is_stuck ())
-        end (self, INF_ERROR_FAILED, error->message);
+        end_payments (self, INF_ERROR_FAILED, error->message);
       return;
     }
   memcpy (payload.lease_id, self->voucher.lease_id, sizeof payload.lease_id);
@@ -213,14 +213,14 @@ poll_meter (InfLeasePayer *self)
       send_voucher (self);
       break;
     case INF_METER_CLIENT_STOP_CREDITS:
-      end (self, INF_ERROR_NO_CREDITS, "the credits set aside for the job are used up");
+      end_payments (self, INF_ERROR_NO_CREDITS, "the credits set aside for the job are used up");
       return;
     case INF_METER_CLIENT_STOP_TIME_LIMIT:
       /* The job's own clock ends the program; there is nothing more to pay. */
       return;
     case INF_METER_CLIENT_STOP_UNSERVED:
       reason = g_strdup_printf ("%s no longer answers to payments", self->host_name);
-      end (self, INF_ERROR_UNREACHABLE, reason);
+      end_payments (self, INF_ERROR_UNREACHABLE, reason);
       return;
     }
   wait_for_deadline (self, g_get_monotonic_time ());

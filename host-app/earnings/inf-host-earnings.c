@@ -110,7 +110,7 @@ ask_for_week (InfHostEarnings *self)
 }
 
 static void
-update (InfHostEarnings *self)
+show_earnings (InfHostEarnings *self)
 {
   InfDBusCredits1 *credits = inf_service_get_credits (inf_host_model_get_service (self->model));
 
@@ -133,7 +133,7 @@ inf_host_earnings_map (GtkWidget *widget)
     return;
   inf_usage_set_watched (self->usage, TRUE);
   ask_for_week (self);
-  update (self);
+  show_earnings (self);
 }
 
 static void
@@ -218,6 +218,6 @@ inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model)
   follow (self, INF_USAGE_CPU, self->cpu, INF_PLOT_PERCENT, G_CALLBACK (show_cpu));
   follow (self, INF_USAGE_MEMORY, self->memory, INF_PLOT_BYTES, G_CALLBACK (show_memory));
   g_signal_connect_swapped (self->range, "notify::selected", G_CALLBACK (on_range_chosen), self);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (show_earnings), self);
+  show_earnings (self);
 }

@@ -138,7 +138,7 @@ choose_page (InfHostJobs *self)
 }
 
 static void
-update (InfHostJobs *self)
+update_jobs_page (InfHostJobs *self)
 {
   if (self->model)
     gtk_stack_set_visible_child_name (self->stack, choose_page (self));
@@ -153,7 +153,7 @@ on_search_changed (InfHostJobs *self)
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
   gtk_filter_changed (GTK_FILTER (self->past_filter), GTK_FILTER_CHANGE_DIFFERENT);
   gtk_filter_changed (GTK_FILTER (self->running_filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update (self);
+  update_jobs_page (self);
 }
 
 static void
@@ -261,7 +261,7 @@ inf_host_jobs_class_init (InfHostJobsClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, stack);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, running);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, past);
-  gtk_widget_class_bind_template_callback (widget_class, update);
+  gtk_widget_class_bind_template_callback (widget_class, update_jobs_page);
   gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_row_activated);
   gtk_widget_class_bind_template_callback (widget_class, on_past_activated);
@@ -308,9 +308,10 @@ inf_host_jobs_set_model (InfHostJobs *self, InfHostModel *model)
   self->shown_running = G_LIST_MODEL (gtk_filter_list_model_new (
       g_object_ref (inf_host_model_get_leases (model)), GTK_FILTER (self->running_filter)));
   gtk_list_box_bind_model (self->running, self->shown_running, make_row, NULL, NULL);
-  g_signal_connect_swapped (self->shown_past, "items-changed", G_CALLBACK (update), self);
-  g_signal_connect_swapped (self->shown_running, "items-changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (self->shown_past, "items-changed", G_CALLBACK (update_jobs_page), self);
+  g_signal_connect_swapped (self->shown_running, "items-changed", G_CALLBACK (update_jobs_page),
+                            self);
+  update_jobs_page (self);
 }
 
 /* Puts the cursor where one searches. */

@@ -63,7 +63,7 @@ inf_lease_row_describe (InfLeaseItem *item)
 }
 
 static void
-update (InfLeaseRow *self)
+show_lease (InfLeaseRow *self)
 {
   gboolean is_running = g_str_equal (inf_lease_item_get_state (self->item), "running");
   gboolean is_stopping = g_str_equal (inf_lease_item_get_state (self->item), "stopping");
@@ -122,7 +122,7 @@ inf_lease_row_new (InfLeaseItem *item)
 
   self->item = g_object_ref (item);
   gtk_actionable_set_action_target (GTK_ACTIONABLE (self->stop), "s", inf_lease_item_get_id (item));
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (item, "changed", G_CALLBACK (show_lease), self);
+  show_lease (self);
   return GTK_WIDGET (self);
 }

@@ -86,7 +86,7 @@ describe_earned (InfLeaseItem *item)
 }
 
 static void
-update (InfLeaseWindow *self)
+show_lease (InfLeaseWindow *self)
 {
   InfLeaseItem *item = self->item;
   const char *state = inf_lease_item_get_state (item);
@@ -197,8 +197,8 @@ inf_lease_window_show (GtkWindow *parent, InfHostModel *model, InfLeaseItem *ite
   if (!inf_lease_item_is_closed (item))
     adw_preferences_group_add (self->log,
                                inf_host_log_new (inf_host_model_get_service (model), item));
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (item, "changed", G_CALLBACK (show_lease), self);
+  show_lease (self);
   gtk_window_present (GTK_WINDOW (self));
   return GTK_WIDGET (self);
 }

@@ -374,7 +374,7 @@ find_choice (const char *const *choices, guint n_choices, GVariant *policy, cons
 }
 
 static void
-update (InfHostSharing *self)
+update_sharing_page (InfHostSharing *self)
 {
   GVariant *policy = inf_host_model_get_policy (self->model);
 
@@ -404,7 +404,7 @@ inf_host_sharing_map (GtkWidget *widget)
 {
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
   if (INF_HOST_SHARING (widget)->model)
-    update (INF_HOST_SHARING (widget));
+    update_sharing_page (INF_HOST_SHARING (widget));
 }
 
 static void
@@ -561,6 +561,6 @@ inf_host_sharing_set_model (InfHostSharing *self, InfHostModel *model)
   g_return_if_fail (!self->model);
 
   self->model = g_object_ref (model);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_sharing_page), self);
+  update_sharing_page (self);
 }

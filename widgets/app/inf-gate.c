@@ -43,7 +43,7 @@ choose_page (InfGate *self)
 }
 
 static void
-update (InfGate *self)
+update_gate (InfGate *self)
 {
   const char *page = choose_page (self);
 
@@ -64,10 +64,10 @@ on_service_state (InfGate *self)
           = { inf_service_get_node (self->service), inf_service_get_identity (self->service) };
 
       for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
-        g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (update), self,
-                                 G_CONNECT_SWAPPED);
+        g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (update_gate),
+                                 self, G_CONNECT_SWAPPED);
     }
-  update (self);
+  update_gate (self);
 }
 
 static void

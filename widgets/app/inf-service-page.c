@@ -37,7 +37,7 @@ show_down (InfServicePage *self)
 }
 
 static void
-update (InfServicePage *self)
+show_service_state (InfServicePage *self)
 {
   gboolean is_down = inf_service_get_state (self->service) == INF_SERVICE_DOWN;
 
@@ -111,6 +111,6 @@ inf_service_page_set_service (InfServicePage *self, InfService *service)
   g_return_if_fail (!self->service);
 
   self->service = g_object_ref (service);
-  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (show_service_state), self);
+  show_service_state (self);
 }

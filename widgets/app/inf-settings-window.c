@@ -291,7 +291,7 @@ on_leave_activated (InfSettingsWindow *self)
 }
 
 static void
-update (InfSettingsWindow *self)
+show_settings (InfSettingsWindow *self)
 {
   InfDBusIdentity1 *identity = get_identity (self);
   InfDBusNode1 *node = inf_service_get_node (self->service);
@@ -320,12 +320,12 @@ on_service_state (InfSettingsWindow *self)
 {
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
     {
-      g_signal_connect_object (get_identity (self), "g-properties-changed", G_CALLBACK (update),
-                               self, G_CONNECT_SWAPPED);
+      g_signal_connect_object (get_identity (self), "g-properties-changed",
+                               G_CALLBACK (show_settings), self, G_CONNECT_SWAPPED);
       g_signal_connect_object (inf_service_get_node (self->service), "g-properties-changed",
-                               G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+                               G_CALLBACK (show_settings), self, G_CONNECT_SWAPPED);
     }
-  update (self);
+  show_settings (self);
 }
 
 static void

@@ -222,7 +222,7 @@ show_unlock (InfSignIn *self)
 }
 
 static void
-update (InfSignIn *self)
+update_sign_in (InfSignIn *self)
 {
   const char *page;
 
@@ -238,7 +238,7 @@ static void
 stop_waiting (InfSignIn *self)
 {
   g_clear_object (&self->cancellable);
-  update (self);
+  update_sign_in (self);
 }
 
 static void
@@ -322,7 +322,7 @@ ask (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments, c
   show_problem (self, page, NULL);
   g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
                      on_done, g_object_ref (self));
-  update (self);
+  update_sign_in (self);
 }
 
 static void
@@ -435,7 +435,7 @@ on_import_clicked (InfSignIn *self)
 static void
 on_properties (InfSignIn *self)
 {
-  update (self);
+  update_sign_in (self);
   remember_secret (self);
 }
 
@@ -448,7 +448,7 @@ on_service_state (InfSignIn *self)
                            G_CALLBACK (on_properties), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (inf_service_get_node (self->service), "g-properties-changed",
                            G_CALLBACK (on_properties), self, G_CONNECT_SWAPPED);
-  update (self);
+  update_sign_in (self);
 }
 
 static void

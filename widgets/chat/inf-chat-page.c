@@ -52,7 +52,7 @@ choose_page (InfChatPage *self)
 
 /* Rooms are looked for while they can be seen. */
 static void
-update (InfChatPage *self)
+update_chat_page (InfChatPage *self)
 {
   const char *problem;
 
@@ -124,7 +124,7 @@ show_conversation (InfChatPage *self, InfConversation *conversation)
     inf_conversation_list_enter (self->list, conversation);
   self->shows_room = TRUE;
   inf_chat_view_set_conversation (self->view, self->list, conversation);
-  update (self);
+  update_chat_page (self);
   inf_chat_view_write (self->view);
 }
 
@@ -147,7 +147,7 @@ on_room_closed (InfChatPage *self)
     inf_conversation_end (conversation, NULL);
   self->shows_room = FALSE;
   inf_chat_view_set_conversation (self->view, NULL, NULL);
-  update (self);
+  update_chat_page (self);
 }
 
 /* Opening one */
@@ -219,14 +219,14 @@ static void
 inf_chat_page_map (GtkWidget *widget)
 {
   GTK_WIDGET_CLASS (inf_chat_page_parent_class)->map (widget);
-  update (INF_CHAT_PAGE (widget));
+  update_chat_page (INF_CHAT_PAGE (widget));
 }
 
 static void
 inf_chat_page_unmap (GtkWidget *widget)
 {
   GTK_WIDGET_CLASS (inf_chat_page_parent_class)->unmap (widget);
-  update (INF_CHAT_PAGE (widget));
+  update_chat_page (INF_CHAT_PAGE (widget));
 }
 
 static void
@@ -295,11 +295,11 @@ inf_chat_page_set_list (InfChatPage *self, InfConversationList *list)
   g_return_if_fail (!self->list);
 
   self->list = g_object_ref (list);
-  g_signal_connect_swapped (list, "changed", G_CALLBACK (update), self);
-  g_signal_connect_swapped (list, "items-changed", G_CALLBACK (update), self);
+  g_signal_connect_swapped (list, "changed", G_CALLBACK (update_chat_page), self);
+  g_signal_connect_swapped (list, "items-changed", G_CALLBACK (update_chat_page), self);
   g_signal_connect (list, "failed", G_CALLBACK (on_failed), self);
   gtk_list_box_bind_model (self->rooms, G_LIST_MODEL (list), make_row, NULL, NULL);
-  update (self);
+  update_chat_page (self);
 }
 
 /* @room: the name of one that is known; it is entered */

@@ -95,7 +95,7 @@ describe_people (InfConversation *conversation)
 }
 
 static void
-update (InfChatView *self)
+show_conversation (InfChatView *self)
 {
   InfConversationState state = inf_conversation_get_state (self->conversation);
   g_autofree char *status = describe_people (self->conversation);
@@ -214,7 +214,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   inf_chat_transcript_set_model (self->found, found);
   self->search_page = found && g_list_model_get_n_items (found) ? "found" : "nothing-found";
-  update (self);
+  show_conversation (self);
 }
 
 static void
@@ -235,7 +235,7 @@ on_search_changed (InfChatView *self)
   if (!*text || !gtk_toggle_button_get_active (self->search_button))
     {
       self->search_page = NULL;
-      update (self);
+      show_conversation (self);
       return;
     }
   self->searching = g_cancellable_new ();
@@ -495,13 +495,14 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
   g_set_object (&self->list, list);
   if (!conversation)
     return;
-  g_signal_connect_object (conversation, "changed", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (conversation, "changed", G_CALLBACK (show_conversation), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (conversation, "refused", G_CALLBACK (on_refused), self, 0);
   gtk_toggle_button_set_active (self->search_button, FALSE);
   gtk_editable_set_text (self->entry, "");
   set_whom (self, NULL, NULL);
   inf_chat_transcript_set_model (self->lines, inf_conversation_get_lines (conversation));
-  update (self);
+  show_conversation (self);
   update_read (self);
 }
 

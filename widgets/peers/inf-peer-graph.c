@@ -119,7 +119,7 @@ summarize (InfPeerGraph *self)
 }
 
 static gboolean
-update (gpointer user_data)
+update_graph (gpointer user_data)
 {
   InfPeerGraph *self = user_data;
 
@@ -259,8 +259,8 @@ inf_peer_graph_map (GtkWidget *widget)
   GTK_WIDGET_CLASS (inf_peer_graph_parent_class)->map (widget);
   if (!self->list)
     return;
-  update (self);
-  self->update_id = g_timeout_add_seconds (UPDATE_S, update, self);
+  update_graph (self);
+  self->update_id = g_timeout_add_seconds (UPDATE_S, update_graph, self);
 }
 
 static void

@@ -70,7 +70,7 @@ on_grid_changed (GObject *node, GParamSpec *pspec, gpointer user_data)
 }
 
 static void
-begin (InfPeerList *self)
+start_following (InfPeerList *self)
 {
   InfDBusNode1 *node = inf_service_get_node (self->service);
 
@@ -86,7 +86,7 @@ begin (InfPeerList *self)
 }
 
 static void
-end (InfPeerList *self)
+stop_following (InfPeerList *self)
 {
   InfDBusNode1 *node = inf_service_get_node (self->service);
 
@@ -104,10 +104,10 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   InfPeerList *self = user_data;
 
   if (inf_service_get_state (service) == INF_SERVICE_UP)
-    begin (self);
+    start_following (self);
   else
     {
-      end (self);
+      stop_following (self);
       self->is_loaded = FALSE;
     }
 }
@@ -222,11 +222,11 @@ inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched)
     {
       /* before the list is asked for, so that no change falls between */
       inf_service_hold_peers (self->service);
-      begin (self);
+      start_following (self);
     }
   else
     {
-      end (self);
+      stop_following (self);
       inf_service_release_peers (self->service);
     }
 }

@@ -174,7 +174,7 @@ show_summary (InfPeersPage *self)
 }
 
 static void
-update (InfPeersPage *self)
+update_peers_page (InfPeersPage *self)
 {
   const char *page;
 
@@ -200,7 +200,7 @@ on_search_changed (InfPeersPage *self)
   gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
   if (*text && gtk_toggle_button_get_active (self->show_graph))
     gtk_toggle_button_set_active (self->show_graph, FALSE);
-  update (self);
+  update_peers_page (self);
 }
 
 static void
@@ -275,7 +275,7 @@ inf_peers_page_class_init (InfPeersPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfPeersPage, graph);
   gtk_widget_class_bind_template_child (widget_class, InfPeersPage, summary);
   gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
-  gtk_widget_class_bind_template_callback (widget_class, update);
+  gtk_widget_class_bind_template_callback (widget_class, update_peers_page);
 }
 
 static void
@@ -311,9 +311,9 @@ inf_peers_page_set_list (InfPeersPage *self, InfPeerList *list)
   gtk_column_view_set_model (self->view, GTK_SELECTION_MODEL (selection));
   g_object_unref (selection);
   inf_peer_graph_set_list (self->graph, list);
-  g_signal_connect_swapped (list, "loaded", G_CALLBACK (update), self);
-  g_signal_connect_swapped (list, "items-changed", G_CALLBACK (update), self);
-  update (self);
+  g_signal_connect_swapped (list, "loaded", G_CALLBACK (update_peers_page), self);
+  g_signal_connect_swapped (list, "items-changed", G_CALLBACK (update_peers_page), self);
+  update_peers_page (self);
 }
 
 /* Puts the cursor where one searches. */

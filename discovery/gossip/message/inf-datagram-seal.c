@@ -310,7 +310,7 @@ key_for (InfSealer *sealer, guint8 type, guint64 hint, InfSealerLookupFunc looku
 
 /* @opened is @correspondent's; FALSE if it was seen before. */
 static gboolean
-take (Correspondent *correspondent, const InfOpened *opened)
+accept_if_fresh (Correspondent *correspondent, const InfOpened *opened)
 {
   if (!inf_replay_window_take (&correspondent->window, opened->session, opened->counter))
     return FALSE;
@@ -372,7 +372,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
       payload_size -= sizeof opened.signature;
       memcpy (opened.signature, payload + payload_size, sizeof opened.signature);
     }
-  else if (!take (get_correspondent (sealer, hint), &opened))
+  else if (!accept_if_fresh (get_correspondent (sealer, hint), &opened))
     return FALSE;
   opened.payload = g_bytes_new_take (g_steal_pointer (&payload), payload_size);
   *ret_opened = opened;
@@ -440,7 +440,7 @@ inf_sealer_accept_first (InfSealer *sealer, const InfOpened *opened, const InfPu
   if (!inf_public_key_verify (sender, FIRST_CONTEXT, statement->data, statement->len,
                               opened->signature, sizeof opened->signature))
     return FALSE;
-  return take (get_correspondent (sealer, opened->sender_hint), opened);
+  return accept_if_fresh (get_correspondent (sealer, opened->sender_hint), opened);
 }
 
 void

@@ -123,7 +123,7 @@ fill (Bucket *bucket, const Rate *rate, guint32 now_ms)
 }
 
 static gboolean
-take (Bucket *bucket)
+take_token (Bucket *bucket)
 {
   if (bucket->tokens_milli < MILLI)
     return FALSE;
@@ -195,9 +195,9 @@ inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gin
   Bucket *friend = find_friend (limiter, from, now_ms);
 
   if (friend)
-    return take (friend);
+    return take_token (friend);
   fill (&limiter->everyone, &strangers_rate, now_ms);
-  return take (find_stranger (limiter, from, now_ms)) && take (&limiter->everyone);
+  return take_token (find_stranger (limiter, from, now_ms)) && take_token (&limiter->everyone);
 }
 
 /**

@@ -298,7 +298,7 @@ tell_brief (Portion *portion, const Item *item)
 }
 
 static gboolean
-tell (Portion *portion, const Item *item)
+add_to_portion (Portion *portion, const Item *item)
 {
   const InfRumour *rumour = &item->rumour;
   gboolean wants_full = rumour->full && item->n_told < portion->max_full && !portion->only_briefs;
@@ -319,7 +319,7 @@ fill_portion (const Lane *lane, Portion *portion)
   for (guint told = 0; told < MAX_TELLINGS; told++)
     for (const GList *link = lane->by_told[told].head; link; link = link->next)
       {
-        if (tell (portion, link->data))
+        if (add_to_portion (portion, link->data))
           g_ptr_array_add (portion->told, link->data);
         else if (++n_passed_over == MAX_PASSED_OVER)
           return;

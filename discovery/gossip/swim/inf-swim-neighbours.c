@@ -68,7 +68,7 @@ find_neighbour (GArray *list, const InfPeerId *id)
 }
 
 static void
-take (Choice *choice, const InfPeer *peer)
+add_neighbour (Choice *choice, const InfPeer *peer)
 {
   if (!is_neighbour (choice, peer)
       || find_neighbour (choice->list, inf_record_get_peer_id (peer->record)))
@@ -98,7 +98,7 @@ take_followers (Choice *choice)
           inf_roster_iter_init (&iter, roster, 0);
           peer = inf_roster_iter_next (&iter);
         }
-      take (choice, peer);
+      add_neighbour (choice, peer);
     }
 }
 
@@ -110,7 +110,7 @@ take_chosen_before (Choice *choice)
   for (guint i = 0; chosen && i < chosen->len; i++)
     {
       guint64 hint = inf_peer_hint (&g_array_index (chosen, InfNeighbour, i).id);
-      take (choice, inf_roster_find (choice->swim->roster, hint));
+      add_neighbour (choice, inf_roster_find (choice->swim->roster, hint));
     }
 }
 
@@ -121,7 +121,7 @@ take_some_live (Choice *choice)
   guint n_peers = inf_swim_choose_live (choice->swim, 0, N_CANDIDATES, peers);
 
   for (guint i = 0; i < n_peers; i++)
-    take (choice, peers[i]);
+    add_neighbour (choice, peers[i]);
 }
 
 static int

@@ -189,7 +189,7 @@ ping (InfSwim *swim, Probe *probe, InfPeer *target, gboolean everywhere, gint64 
 }
 
 static void
-begin (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us)
+begin_probe (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us)
 {
   gint64 retry_us = inf_swim_get_retry_us (peer);
   Probe probe = {
@@ -217,7 +217,7 @@ inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us)
   if (probe && !probe->only_measures)
     return;
   inf_swim_drop_probe (swim, peer->hint);
-  begin (swim, peer, FALSE, now_us);
+  begin_probe (swim, peer, FALSE, now_us);
 }
 
 /* Pings @peer once, unless it is being pinged, for nothing but how long the way is and how much is
@@ -226,7 +226,7 @@ void
 inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   if (!find_probe (swim, peer->hint))
-    begin (swim, peer, TRUE, now_us);
+    begin_probe (swim, peer, TRUE, now_us);
 }
 
 /* @target gave a sign of life, or is of no interest any more. */

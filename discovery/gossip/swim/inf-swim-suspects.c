@@ -207,7 +207,7 @@ inf_swim_show_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer)
 }
 
 static void
-tell (InfSwim *swim, const InfSuspect *suspect, guint index, gint64 now_us)
+spread_accusation (InfSwim *swim, const InfSuspect *suspect, guint index, gint64 now_us)
 {
   const InfAccusation *accusation = &suspect->accusations[index];
   g_autoptr (GBytes) bytes = inf_accusation_encode (accusation, now_us - suspect->born_us[index]);
@@ -222,7 +222,7 @@ go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_u
   gboolean was_suspect = peer->state == INF_PEER_SUSPECT;
 
   for (guint i = 0; i < suspect->n_accusers; i++)
-    tell (swim, suspect, i, now_us);
+    spread_accusation (swim, suspect, i, now_us);
   inf_swim_set_state (swim, peer, INF_PEER_SUSPECT, now_us);
   if (!was_suspect && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_ASKERS)
     inf_swim_probe (swim, peer, now_us);

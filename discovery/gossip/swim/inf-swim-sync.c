@@ -364,7 +364,7 @@ stop_bulk (InfSwim *swim)
 
 /* Returns of how many peers it had something. */
 static guint
-take (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
+take_digest (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
   guint n_before = inf_want_list_get_size (swim->sync->wants);
 
@@ -401,7 +401,7 @@ void
 inf_swim_receive_digest (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
   guint n_given = give (swim, sender, digest);
-  guint n_taken = take (swim, sender, digest, now_us);
+  guint n_taken = take_digest (swim, sender, digest, now_us);
 
   if (n_given + n_taken >= MUCH)
     start_bulk (swim, sender);
