@@ -5,8 +5,8 @@
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
 
-/* Has infinityd copy something, and follows it. A signal cancels that, and the wait goes on until
- * nothing of it is left; a second one does not wait. */
+/* Asks infinityd to copy something and shows the progress. The first signal cancels the copy and
+ * waits for the clean-up; a second one leaves at once. */
 
 typedef struct
 {

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* How a job gets on, on standard error: one line that is drawn anew on a terminal, elsewhere a line
- * for each step and each tenth of the work. */
+/* Shows a job's progress on standard error. A terminal gets one line that is redrawn; anything else
+ * gets a line for each step and each tenth of the work. */
 
 #define BAR_CELLS 20
 #define DEFAULT_WIDTH 80

@@ -2,9 +2,8 @@
 
 #include <string.h>
 
-/* What peers and programs call themselves and print is theirs to choose. On a terminal it must not
- * move the cursor, change the title, or swap the order of letters, so that all it could do that
- * with is shown as an escape instead. */
+/* Peers and programs choose their own names and output. Anything in them that could move a
+ * terminal's cursor, change its title or reorder letters is shown as an escape. */
 
 struct _InfTextFilter
 {

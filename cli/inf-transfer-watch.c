@@ -5,7 +5,7 @@
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
 
-/* Follows one transfer to its end. A signal cancels it, and the wait goes on until that is so. */
+/* Follows one transfer to its end. A signal cancels it and waits for infinityd to confirm. */
 
 typedef struct
 {

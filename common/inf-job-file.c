@@ -5,8 +5,8 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* A job's specification in a file, to be kept and handed on: docs/job-file.md describes it. It is
- * anybody's, and nothing in it is believed: what is read here only fills in a form. */
+/* Reads and writes job files (docs/job-file.md). Anybody may have written one, so it only ever
+ * fills in a form. */
 
 #define GROUP "Infinity Job"
 #define INPUT_GROUP "Input "

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Which hosts of the internet an owner lets jobs reach, or a job wants to: names in small letters,
- * with commas between them.
+/* A list of internet hosts that an owner allows or a job asks for: lower-case names, separated by
+ * commas.
  *
  *   ""                      none
  *   "*"                     all

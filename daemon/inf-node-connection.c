@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* A node's part in its grid: up or down as the owner wants it, and what others are told of that.
- * The states are drawn in inf-connection.c. */
+/* Connects the node to its grid or disconnects it, and reports the state. The states are drawn in
+ * inf-connection.c. */
 
 #define STATE_INTERVAL_MS 1000
 #define STATE_DELAY_MS 100

@@ -3,8 +3,8 @@
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-sealed-identity.h"
 
-/* An identity's way to another machine: this node must have left its grid before it is somebody
- * else's. */
+/* Moves an identity to another machine. This node must leave its grid before another takes its
+ * place. */
 
 typedef struct
 {

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* A node's ways into a grid and out of it, and what its founder may do. */
+/* Founding, joining and leaving a grid, and what only the founder may do. */
 
 /* What the owner called it, else its host name, as far as that can be one. */
 static char *

@@ -1,6 +1,6 @@
 #include "host-app/inf-host-model-private.h"
 
-/* What follows asks infinityd, and answers by the signals "changed" and "failed". */
+/* Requests to infinityd. The signals "changed" and "failed" bring the answers. */
 
 void
 inf_host_model_connect (InfHostModel *self)

@@ -3,7 +3,7 @@
 #include "host-app/inf-login-start.h"
 #include "widgets/app/inf-settings-window.h"
 
-/* What is the app's own. The rules of sharing have a screen of their own. */
+/* The app's own settings. The rules of sharing have their own screen. */
 
 static void
 on_login_switched (GtkSwitch *login, GParamSpec *pspec, gpointer user_data)

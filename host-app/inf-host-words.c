@@ -4,7 +4,7 @@
 
 #include <glib/gi18n.h>
 
-/* What infinityd says in single words, in sentences. */
+/* Turns infinityd's states and reasons into sentences. */
 
 typedef struct
 {

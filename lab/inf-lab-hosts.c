@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* What can be asked of a lab's machines and done in them, but for their wires. */
+/* Controls a lab's machines and runs commands in them. Their wires are in inf-lab-wires.c. */
 
 static guint
 find_host (InfLab *lab, const char *host, GError **error)

@@ -10,7 +10,7 @@
 #define US_PER_DAY (24 * US_PER_HOUR)
 #define ID_PREFIX_LENGTH 8
 
-/* Numbers as people read them, in their language. What a program reads is in the command line. */
+/* Formats numbers for people, in their language. */
 
 /**
  * inf_phrase_credits:

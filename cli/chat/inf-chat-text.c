@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* What happens in a room, for people. All that others wrote is made safe here, once. */
+/* Puts a room's events into words. Text from others is made safe here, once. */
 
 #define DAY_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 

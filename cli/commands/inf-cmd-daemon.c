@@ -74,7 +74,7 @@ run_stop (char **arguments, GError **error)
 
 const InfCommand inf_commands_daemon[] = {
   { .name = "daemon start",
-    .summary = "Start infinityd, as every command does that needs it",
+    .summary = "Start infinityd; commands that need it do so themselves",
     .run = run_start },
   { .name = "daemon stop",
     .summary = "End infinityd; what runs is stopped and settled first, what waits goes on later",

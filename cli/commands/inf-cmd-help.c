@@ -31,7 +31,7 @@ print_overview (const char *group)
                            "others'.\n\n");
   g_string_append (text, "Commands:\n");
   append_list (text, group);
-  g_string_append (text, "\n“infinity help COMMAND” tells more about one of them.\n");
+  g_string_append (text, "\n“infinity help COMMAND” explains one of them.\n");
   inf_terminal_print (text->str);
 }
 
@@ -150,7 +150,7 @@ const InfCommand inf_commands_help[] = {
     .run = run_completion },
   { .name = "complete",
     .arguments = "WORD…",
-    .summary = "Print what the last word may become; for those scripts",
+    .summary = "Print the completions of the last word; used by those scripts",
     .max_arguments = INF_ANY_NUMBER,
     .main = complete_main },
   { NULL },

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* How a job and its plan are told in words and columns. */
+/* Prints a job and its plan, as sentences and as columns. */
 
 static const char *
 lookup_text (GVariant *row, const char *key)

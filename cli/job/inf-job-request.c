@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A job as Jobs1.Submit takes it. What follows PROGRAM on the command line is the program's and is
- * passed on as it is, with one exception: where a task that Infinity brings takes a file, that is
- * a file here, so it is staged, and the task is given its name there. */
+/* Turns a command line into a job for Jobs1.Submit. Arguments after PROGRAM pass through unchanged,
+ * with one exception: a file given to a built-in task is staged, and the task gets its name on the
+ * host. */
 
 /* Options of ours: after the name of a task that has no such option they can only be a mistake. */
 static const char *const misplaced_options[]

@@ -9,9 +9,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Where a job's log goes: as it is to a file or a pipe, made harmless to a terminal. There, the
- * lines by which a program reports its progress (docs/jobs.md) are left out, as that is shown
- * otherwise; from data too. */
+/* Writes a job's log: unchanged to a file or a pipe, made harmless to a terminal. Progress lines
+ * (docs/jobs.md) are left out on a terminal, and wherever the output counts as data. */
 
 struct _InfLogOutput
 {

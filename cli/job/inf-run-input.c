@@ -8,8 +8,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-/* A file or a pipe is given to infinityd as it is. A terminal is not: it is for whoever is in its
- * foreground, so what is typed there is read here, and passed on by a pipe. */
+/* A file or a pipe goes straight to infinityd. Only the foreground process may read a terminal, so
+ * typed input is read here and passed on through a pipe. */
 
 #define LOOK_AGAIN_S 1
 

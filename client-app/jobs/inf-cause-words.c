@@ -5,8 +5,8 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* Why a job can't run, waits or failed: what infinityd tells by a code and what that is about
- * (docs/causes.md), in words. */
+/* Says why a job can't run, waits or failed, from infinityd's code for the cause
+ * (docs/causes.md). */
 
 /* How deep one cause may lie in another. */
 #define MAX_DEPTH 4

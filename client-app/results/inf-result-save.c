@@ -4,7 +4,7 @@
 
 #include <glib/gi18n.h>
 
-/* Asks where to, and has infinityd write it there, verified on the way. */
+/* Asks where to save a result; infinityd verifies it and writes it there. */
 
 typedef struct
 {

@@ -6,8 +6,8 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* What infinityd would refuse is told at the field, before it is asked: the same rules as those of
- * a job's specification. */
+/* Applies infinityd's rules for a job to the form, so that each mistake shows at its field before
+ * the job is submitted. */
 
 #define MAX_NAME_BYTES 255
 #define MAX_PATTERN_BYTES 4096

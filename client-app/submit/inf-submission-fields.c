@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* The form's fields by name, all of them as text, so that a row need not know what it is of. */
+/* Gets and sets the form's fields by name, as text, so that all rows work alike. */
 
 #define PARAMETER "parameter:"
 

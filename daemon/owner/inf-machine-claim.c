@@ -7,9 +7,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The claim is a socket with a name that only one can have. It ends with the process, and whoever
- * connects hears from the kernel whose it is. Virtual machines of a laboratory have names of their
- * own, as they have networks. */
+/* The claim is a socket whose name only one process can hold. It ends with that process, and the
+ * kernel tells anyone who connects who holds it. Each machine of a lab has its own network, and so
+ * its own claim. */
 
 static const char name[] = "\0infinity-lends-this-machine";
 

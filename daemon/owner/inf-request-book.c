@@ -1,7 +1,7 @@
 #include "daemon/owner/inf-request-book.h"
 
-/* A client's link does not wait for as long as a person may think. So a question outlives the call
- * that brought it: the call is told to come back, and finds the answer then.
+/* A person may think for longer than a client's call can wait. So a question outlives its call: the
+ * client is told to call again, and gets the answer then.
  *
  *   asked ──▶ OPEN ──accept──▶ PASSES once, within ten minutes
  *               │ ──decline─▶ DECLINED for five minutes

@@ -7,9 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* There is no quota that an ordinary user could set on a directory, so what jobs have written is
- * looked at every few seconds, in a thread: a job can be over the limit by what it writes between
- * two looks. */
+/* An ordinary user can't set a quota on a directory, so a thread measures the jobs' files every few
+ * seconds. A job can exceed its limit by what it writes in between. */
 
 #define INTERVAL_S 3
 #define BLOCK_BYTES 512

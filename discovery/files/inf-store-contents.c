@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What a store holds, for who looks at it or takes something out of it. */
+/* Lists a store's objects and copies them out. */
 
 #define KEEP_PARTIAL_S (7 * 24 * 3600)
 #define HEX_LENGTH (2 * INF_SHA256_SIZE_BYTES)

@@ -2,7 +2,7 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* Where what the core sends goes: to the socket, over a link, or as a TCP probe. */
+/* Delivers what the core sends: through the socket, over a link, or as a TCP probe. */
 
 /* Where the peer's own word, or whoever named it, says that it is. */
 static char **

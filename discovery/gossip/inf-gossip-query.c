@@ -2,7 +2,7 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
-/* What others may ask a gossip; nothing here changes it. */
+/* Read-only questions to an InfGossip. */
 
 /**
  * inf_gossip_get_port:

@@ -5,9 +5,8 @@
 
 #include <string.h>
 
-/* What is asked of the table. Whoever asks, here or elsewhere, the order goes to one of the key's
- * owners, the first that is there, and that one carries it out. Another is tried only where it is
- * sure that nothing was changed. */
+/* Routes requests to the table. Each order goes to the first live owner of its key, who carries it
+ * out. Another owner is tried only if it is certain that nothing has changed. */
 
 #define PATIENCE_US (10 * (gint64)G_USEC_PER_SEC)
 #define ORDER_TIMEOUT_MS 12000

@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* Where a majority never returns, no next epoch can be agreed on. The founder then calls the roll,
- * and signs one with those who have answered. */
+/* If a majority never returns, the rest can't agree on a new epoch. The founder then asks who is
+ * there, and signs an epoch of those who answer. */
 
 #define LOOK_MS 50
 /* Longer than an exchange of news can take */

@@ -6,7 +6,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* The core's hands: its store, the votes that it asks for and gives, its alarm clock. */
+/* The core's driver: its store, the votes that it asks for and gives, and its timer. */
 
 #define VOTE_TIMEOUT_MS 3000
 #define WRITE_AGAIN_S 1

@@ -15,9 +15,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* What it takes, all at once: a sandbox for this node's process, one for mpiexec, and the room's
- * node to make a third for the other process. Then mpiexec runs, and starts both through its
- * agents. */
+/* A pair needs three sandboxes, made at the same time: one here for this node's process, one for
+ * mpiexec, and one on the room's node for the other process. Then mpiexec starts both processes
+ * through its agents. */
 
 #define ASK_TIMEOUT_MS 30000
 #define LAUNCH_TIMEOUT_S 60

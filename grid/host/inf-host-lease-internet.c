@@ -2,8 +2,8 @@
 
 #include <sys/stat.h>
 
-/* The way to the internet of a lease whose client asked for one: a proxy that its programs find by
- * their environment. */
+/* Internet access for a lease that asked for it: a proxy, which programs find in their
+ * environment. */
 
 /* A member who comes may be reached for so long. */
 #define MEMBERS_INTERVAL_S 10

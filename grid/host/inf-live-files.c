@@ -13,8 +13,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Nothing is hashed, copied or changed, and the kernel keeps every look inside the directory,
- * whatever becomes a link meanwhile. */
+/* Reads the files of a running job; nothing is hashed, copied or changed. The kernel keeps every
+ * access inside the directory, even if the job swaps a file for a link. */
 
 /* An answer has 4 MiB. */
 #define MAX_LIST_BYTES (2 * 1024 * 1024)

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* The sentences a job gives as reasons, and the same for programs, which may have other words for
- * it (docs/causes.md). Each names the host, when one is to blame. */
+/* A job's reasons, as sentences for people and as codes for programs (docs/causes.md). Each names
+ * the host, if one is to blame. */
 
 /* From sysexits: what the built-in tasks end with, and what any program may. */
 #define EXIT_BAD_DATA 65

@@ -6,8 +6,7 @@
 
 #include <string.h>
 
-/* What a job is to those who only look, and how it is written down. The state machine is in
- * inf-job.c. */
+/* A job's getters and its stored form. The state machine is in inf-job.c. */
 
 #define SHORT_ID_LENGTH 8
 /* Records of releases without KEEPING lack that step, and number the final states one lower. */

@@ -5,9 +5,8 @@
 
 #include <string.h>
 
-/* What a task is and what it asks, out of the NAME.task beside it; tasks/README.md documents the
- * format. All of a file is checked when it is read: what is described afterwards can be relied on.
- */
+/* Reads a task's description and parameters from its NAME.task (see tasks/README.md). The whole
+ * file is checked here, so later code can rely on it. */
 
 #define TASK_GROUP "Task"
 #define PARAMETER_PREFIX "Parameter "

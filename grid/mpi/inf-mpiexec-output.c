@@ -4,11 +4,10 @@
 
 #include <string.h>
 
-/* mpiexec gives each agent that it starts a process group of its own, and does so twice: in the
- * child before it becomes the agent, and in the parent, where it fails if the child has become it
- * by then. Then it says so and goes on; no parameter keeps it from saying it. It starts all agents
- * before a rank can print, so only the beginning of the output is looked at, up to the first line
- * that is another: what a program prints is left as it is.
+/* Filters out a harmless warning. mpiexec sets each agent's process group twice, in the child and
+ * in the parent, and the parent fails if the child has already called exec. No parameter silences
+ * that. All agents start before any rank prints, so the filter stops at the first other line and
+ * leaves the program's output alone.
  *
  * mpiexec 5.0 frames its other messages with lines of dashes, and sends the NUL along that ends the
  * string: whoever reads text would find its end there. */

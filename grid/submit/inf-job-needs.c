@@ -6,8 +6,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* What the files of a job's own programs tell before anything is leased. Where they leave a doubt,
- * the job runs, and the loader has the last word. */
+/* Finds out what a job's own programs need, before anything is leased. In doubt the job runs, and
+ * the loader decides. */
 
 typedef struct
 {

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-job-runner-private.h"
 
-/* Files of a job on their way: read here, then fetched by the hosts, in the end fetched from them.
- * The core hears of it, as a step in which something moves is not late; and people read it. */
+/* Reports the progress of a job's files: read here, sent to the hosts, fetched back. People read
+ * it, and the core does not time out a step while files move. */
 
 #define HASHING_INTERVAL_S 1
 

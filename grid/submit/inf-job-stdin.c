@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A file is opened for each attempt: it can be read as often as it takes, and a shell that reads
- * the same one line by line goes on where it was.
+/* A file is opened anew for each attempt. So it can be read again, and a shell that reads the same
+ * file keeps its position.
  *
  * What comes through a pipe can be read once, and mpiexec reads ahead. So the kernel moves it from
  * that pipe to one of each attempt's own, and it is known whether anything has gone: only then is

@@ -2,9 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* Questions that a host may take hours to answer, as files have to move first: they have no
- * time-out of their own. Meanwhile the host is asked how far it is, and whoever waits hears of it;
- * the job's core gives up what stands still. */
+/* Calls that wait for files to move may take hours, so they have no time-out. Instead the host is
+ * polled for progress, and the job's core gives up when there is none. */
 
 #define LOOK_INTERVAL_S 2
 #define REASSURE_INTERVAL_US (10 * G_TIME_SPAN_SECOND)

@@ -3,8 +3,8 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* What is said in a room, as people read it. Others wrote it: none of it may be taken for markup,
- * nor make a line read otherwise than it was written. */
+/* Prepares chat text for display. Others wrote it, so it must never count as markup or disguise a
+ * line. */
 
 #define MAX_EXCERPT_BYTES 4000
 #define MAX_EXCERPT_LINES 30

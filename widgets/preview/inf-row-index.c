@@ -2,8 +2,7 @@
 
 #include <string.h>
 
-/*
- * Which bytes of a file are which row of its text, for a file that is never all in memory.
+/* Maps rows of text to byte offsets, without holding the file in memory.
  *
  * A line of n bytes makes ceil (n / columns) rows, an empty one makes one: columns are bytes, and
  * what cuts a character in two moves the cut to the character's end (inf_row_index_cut()). So rows

@@ -1,7 +1,7 @@
 #include "discovery/link/session/inf-link-session-private.h"
 
-/* Who may come in is for the main context to say: the session's thread asks, and waits for the
- * answer until the session is to end or the time for its handshake is over. */
+/* The main context decides who may come in. The session's thread asks it, and waits until it
+ * answers, the session ends or the handshake times out. */
 
 typedef struct
 {
