@@ -183,7 +183,10 @@ class App:
     def wait(self, what, condition):
         """What `condition` gives once it is true."""
         deadline = time.monotonic() + TIMEOUT_S
-        while time.monotonic() < deadline:
+        is_last = False
+        while not is_last:
+            # one look can take all the time, where it asks for what has just gone
+            is_last = time.monotonic() > deadline
             # what is remembered of the tree is not always told to have changed
             if self.root:
                 self.root.clear_cache()
@@ -301,7 +304,9 @@ class App:
 
     def choose(self, name, item):
         """In the row of that name, which opens a list of what there is to choose."""
-        self.press(name)
+        # GTK 4.18 calls the button by what is chosen, whatever it was named.
+        row = self.wait(f"a row “{name}”", lambda: self.find(name))
+        self.press(next(name_of(node) for node in walk(row) if role_of(node) == Atspi.Role.TOGGLE_BUTTON))
         self.wait(f"“{item}” to choose", lambda: self.find(item))
         self.go_to(item)
         self.key(KEY_RETURN)
