@@ -228,6 +228,9 @@ name_control (InfFormRow *self)
   if (is_path (self))
     /* Translators: a button; what is chosen: “Choose: Program” */
     name = g_strdup_printf (_ ("Choose: %s"), title);
+  /* with GTK 4.18 a button's own label would count for more */
+  gtk_accessible_reset_relation (GTK_ACCESSIBLE (self->control),
+                                 GTK_ACCESSIBLE_RELATION_LABELLED_BY);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->control), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   name ? name : title, -1);
   if (is_kind (self, "choice"))

@@ -85,7 +85,7 @@ class Grid:
 
 
 def choose_file(app, title, path):
-    app.press(f"Choose: {title} Choose…")
+    app.press(f"Choose: {title}")
     app.type_location(title, path)
     app.press("Choose")
     app.wait_shows(os.path.basename(path))
