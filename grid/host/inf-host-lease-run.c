@@ -13,6 +13,8 @@
 /* What runs for a lease on the host: the check before, and mpiexec's daemon. One is wanted; each
  * takes descriptors of the host. */
 #define MAX_DAEMONS 4
+#define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
+#define NEWS_POLL_MS 20
 
 /* The check: the sandbox and a link to every participant before this one, all at once. */
 typedef struct
@@ -171,13 +173,8 @@ link_to_others (InfHostLease *self, Check *check)
     }
 }
 
-/**
- * inf_host_lease_check:
- * @lease: a lease whose files are here
- * @call: (transfer full): answered when the sandbox runs and every other participant can be reached
- */
-void
-inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
+static void
+start_check (InfHostLease *lease, InfLinkCall *call)
 {
   g_autoptr (GError) error = NULL;
 
@@ -210,6 +207,45 @@ inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
   g_signal_connect_object (lease->sandbox, "ended", G_CALLBACK (on_sandbox_ended), lease, 0);
   link_to_others (lease, check);
   inf_sandbox_start_async (lease->sandbox, lease->cancellable, on_sandbox_started, check);
+}
+
+typedef struct
+{
+  InfHostLease *lease;
+  InfLinkCall *call;
+  gint64 deadline_us;
+} WaitingCheck;
+
+/* The client may have heard of a new member sooner than this host. */
+static gboolean
+check_once_all_are_known (gpointer user_data)
+{
+  WaitingCheck *waiting = user_data;
+  InfHostLease *lease = waiting->lease;
+
+  if (lease->state == INF_HOST_LEASE_READY && !lease->sandbox && !lease->is_stopping
+      && g_get_monotonic_time () < waiting->deadline_us && !find_participants (lease, NULL))
+    return G_SOURCE_CONTINUE;
+  start_check (lease, waiting->call);
+  g_object_unref (lease);
+  g_free (waiting);
+  return G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_host_lease_check:
+ * @lease: a lease whose files are here
+ * @call: (transfer full): answered when the sandbox runs and every other participant can be reached
+ */
+void
+inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
+{
+  WaitingCheck *waiting = g_new (WaitingCheck, 1);
+
+  *waiting
+      = (WaitingCheck){ g_object_ref (lease), call, g_get_monotonic_time () + NEWS_TIMEOUT_US };
+  if (check_once_all_are_known (waiting) == G_SOURCE_CONTINUE)
+    g_timeout_add (NEWS_POLL_MS, check_once_all_are_known, waiting);
 }
 
 typedef struct
