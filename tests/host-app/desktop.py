@@ -304,9 +304,7 @@ class App:
 
     def choose(self, name, item):
         """In the row of that name, which opens a list of what there is to choose."""
-        # GTK 4.18 calls the button by what is chosen, whatever it was named.
-        row = self.wait(f"a row “{name}”", lambda: self.find(name))
-        self.press(next(name_of(node) for node in walk(row) if role_of(node) == Atspi.Role.TOGGLE_BUTTON))
+        self.press(name)
         self.wait(f"“{item}” to choose", lambda: self.find(item))
         self.go_to(item)
         self.key(KEY_RETURN)
