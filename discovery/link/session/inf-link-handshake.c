@@ -30,7 +30,7 @@
 #define MAX_USER_BYTES 4096
 #define MIN_PACKET_BYTES 1024
 #define MAX_AUTH_REQUESTS 3
-#define CIPHERS "aes256-gcm@openssh.com,aes128-gcm@openssh.com,chacha20-poly1305@openssh.com"
+#define CIPHERS "aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com"
 #define MACS "hmac-sha2-256-etm@openssh.com,hmac-sha2-256"
 #define KEY_EXCHANGES "curve25519-sha256,curve25519-sha256@libssh.org"
 #define KEY_TYPES "ssh-ed25519"

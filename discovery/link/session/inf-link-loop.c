@@ -13,7 +13,7 @@
  * announces commands, and every descriptor of every channel; so a byte goes from a descriptor into
  * an SSH packet, and from a packet to a descriptor, with no other thread and no queue between.
  *
- * What is sent is gathered in one chunk at a time, the size of one SSH packet: control frames
+ * What is sent is gathered in one chunk at a time, the size of two SSH packets: control frames
  * first, then data of the senders that are ready, in turn. While libssh still holds some of the
  * last chunk nothing more is read anywhere, so that memory stays bounded and every sender gets its
  * turn.
@@ -24,7 +24,7 @@
 #define MAX_EVENTS 64
 #define READ_SIZE_BYTES 4096 /* what libssh reads at once */
 #define MAX_READS 64
-#define MAX_CHUNKS 8
+#define MAX_CHUNKS 4
 #define TICK_MS 2500
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
@@ -136,16 +136,31 @@ static const InfLinkMuxFuncs mux_funcs = {
 
 /* The connection */
 
+static void
+feed_arrived (InfLinkSession *session)
+{
+  GByteArray *arrived = session->arrived;
+  GError *error = NULL;
+
+  if (arrived->len == 0)
+    return;
+  if (!session->error && !inf_link_mux_feed (session->mux, arrived->data, arrived->len, &error))
+    inf_link_session_fail (session, error);
+  g_byte_array_set_size (arrived, 0);
+}
+
+/* The packets of a chunk are put together again: one write to a descriptor costs less than two. */
 static int
 on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_bytes,
                  int is_stderr, void *user_data)
 {
   InfLinkSession *session = user_data;
-  g_autoptr (GError) error = NULL;
 
   session->n_silent_ticks = 0;
-  if (!session->error && !is_stderr && !inf_link_mux_feed (session->mux, data, size_bytes, &error))
-    inf_link_session_fail (session, g_steal_pointer (&error));
+  if (!is_stderr)
+    g_byte_array_append (session->arrived, data, size_bytes);
+  if (session->arrived->len >= INF_LINK_CHUNK_BYTES)
+    feed_arrived (session);
   return size_bytes;
 }
 
@@ -195,6 +210,7 @@ read_connection (InfLinkSession *session)
   session->is_readable = TRUE;
   for (guint i = 0; i < MAX_READS && session->is_readable && !session->error; i++)
     session->is_readable = step_connection (session);
+  feed_arrived (session);
   check_connected (session);
 }
 
@@ -277,6 +293,7 @@ send_chunk (InfLinkSession *session)
   if (size == 0)
     return FALSE;
   int n = ssh_channel_write (session->out_channel, session->chunk, size);
+  feed_arrived (session); /* libssh reads while it writes */
   if (n < 0)
     {
       check_connected (session);
@@ -411,6 +428,7 @@ start (InfLinkSession *session)
 
   session->mux = inf_link_mux_new (session->is_dialled, &mux_funcs, session);
   session->chunk = g_malloc (INF_LINK_CHUNK_BYTES);
+  session->arrived = g_byte_array_new ();
   session->released = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_link_port_unref);
   session->window_budget_bytes = WINDOW_BUDGET_BYTES;
   ssh_set_counters (session->ssh, &session->counter, NULL);
@@ -442,6 +460,7 @@ take_early_data (InfLinkSession *session)
   while (!session->error
          && (n = ssh_channel_read_nonblocking (session->in_channel, buffer, sizeof buffer, 0)) > 0)
     on_channel_data (session->ssh, session->in_channel, buffer, n, 0, session);
+  feed_arrived (session);
 }
 
 /**
@@ -460,6 +479,7 @@ inf_link_loop_free (InfLinkSession *session)
       end->is_scheduled = FALSE;
       unref_end (end);
     }
+  g_byte_array_unref (session->arrived);
   g_ptr_array_unref (session->released);
   g_clear_pointer (&session->mux, inf_link_mux_free);
   g_clear_pointer (&session->chunk, g_free);

@@ -7,8 +7,8 @@
 
 G_BEGIN_DECLS
 
-/* One SSH packet: less than the 35,000 bytes that libssh takes at once. */
-#define INF_LINK_CHUNK_BYTES 34816
+/* Two SSH packets, one frame, and no more than the kernel passes through TCP in one piece. */
+#define INF_LINK_CHUNK_BYTES 65000
 #define INF_LINK_HANDSHAKE_MS 10000
 
 /**
@@ -78,6 +78,7 @@ struct _InfLinkSession
   gboolean is_readable;
   gboolean is_hung_up; /* the peer's end of the connection can be read */
   gboolean is_stuck;
+  GByteArray *arrived; /* decrypted, and not yet given to the mux */
   guint8 *chunk;
   gsize chunk_bytes;
   GQueue senders;

@@ -70,7 +70,9 @@ lower_priority (void)
   struct sched_param param = { 0 };
 
   setpriority (PRIO_PROCESS, 0, 19);
-  sched_setscheduler (0, SCHED_BATCH, &param);
+  /* The kernel takes a core with only such processes for a free one: the threads that carry their
+   * messages, and the owner's programs, wake up there and don't queue on another. */
+  sched_setscheduler (0, SCHED_IDLE, &param);
 }
 
 static void
