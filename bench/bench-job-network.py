@@ -11,6 +11,7 @@ import time
 
 import openssh
 import rows
+import tls_relay
 from lab_grid import SUBMITTER, LabGrid, run
 
 SERVED_PORT = 9001
@@ -52,7 +53,8 @@ def measure(options, lab, ssh_config):
     sides = {
         "job": [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe],
         "ssh": [*lab.enter(near), probe, "127.0.0.1", str(FORWARDED_PORT)],
-        "relay": [*lab.enter(near), os.path.join(programs, "tls-relay")],
+        "relay": tls_relay.command(lab, options.build_dir, near, far),
+        "loopback": tls_relay.command(lab, options.build_dir, near, near),
         "veth": [*lab.enter(near), probe, lab.addresses[far], str(SERVED_PORT)],
     }
     forward = ["ssh", "-F", ssh_config, "-N", "-L",
@@ -75,7 +77,8 @@ def beside(rounds):
     """Not claimed, but good to know."""
     median = {(side, name): statistics.median(each[side][name] for each in rounds)
               for side, names in rounds[0].items() for name in names}
-    print(f"beside: a plain veth {median['veth', 'tcp_us']:.1f} us, {median['veth', 'tcp_mib_s']:.0f} MiB/s",
+    print(f"beside: a plain veth {median['veth', 'tcp_us']:.1f} us, {median['veth', 'tcp_mib_s']:.0f} MiB/s; "
+          f"both relays on one host {median['loopback', 'relay_us']:.1f} us, {median['loopback', 'relay_mib_s']:.0f} MiB/s",
           file=sys.stderr)
 
 

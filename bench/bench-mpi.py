@@ -9,6 +9,7 @@ import statistics
 import sys
 
 import rows
+import tls_relay
 from lab_grid import SUBMITTER, LabGrid, run
 from plain_mpi import remote_shell, write_agent
 
@@ -45,7 +46,7 @@ def row(rounds, what, unit, reach, *labels):
 def measure(options, lab):
     programs = os.path.join(os.path.abspath(options.build_dir), "bench")
     probe = [os.path.join(programs, "job-network-probe"), "mpi"]
-    rounds = in_turn(options, by_infinity(lab, 2, *probe), [*lab.enter(lab.hosts[1]), os.path.join(programs, "tls-relay")])
+    rounds = in_turn(options, by_infinity(lab, 2, *probe), tls_relay.command(lab, options.build_dir, *lab.hosts[1:3]))
     yield row(rounds, "1 byte there and back; bare TLS relays", "us", "<= 1.2", "mpi_us", "relay_us")
     yield row(rounds, "1 MiB there and back; bare TLS relays", "MiB/s", ">= 1.1", "mpi_mib_s", "relay_mib_s")
 

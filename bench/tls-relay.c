@@ -3,8 +3,9 @@
  *
  *   near end ── TCP ── relay ── TCP, TLS 1.3 ── relay ── TCP ── far end
  *
- * Both ends wait as ranks do, by asking again and yielding, and have the lowest priority as a job's
- * ranks have. Prints relay_us, the median round trip of one byte, and relay_mib_s, of 1 MiB. */
+ * `tls-relay PORT` is the far half, `tls-relay ADDRESS PORT` the near one. Both ends wait as ranks
+ * do, by asking again and yielding, and have the lowest priority as a job's ranks have. Prints
+ * relay_us, the median round trip of one byte, and relay_mib_s, of 1 MiB. */
 #include "bench/stream-measure.h"
 
 #include <arpa/inet.h>
@@ -60,6 +61,33 @@ connect_pair (int ret_fds[2])
   close (listener);
 }
 
+/* The connection between the relays; without @host the other one makes it. */
+static int
+connect_wire (const char *host, const char *port)
+{
+  const int on = 1;
+  const struct sockaddr_in address = { .sin_family = AF_INET,
+                                       .sin_port = htons ((uint16_t)atoi (port)),
+                                       .sin_addr.s_addr = host ? inet_addr (host) : INADDR_ANY };
+  int fd = socket (AF_INET, SOCK_STREAM, 0);
+
+  setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (host)
+    {
+      if (connect (fd, (const struct sockaddr *)&address, sizeof address) != 0)
+        fail ("connect");
+      return fd;
+    }
+  if (bind (fd, (const struct sockaddr *)&address, sizeof address) != 0 || listen (fd, 1) != 0)
+    fail ("listen");
+  puts ("listening");
+  fflush (stdout);
+  int accepted = accept (fd, NULL, NULL);
+  close (fd);
+  return accepted;
+}
+
 /* The ends. */
 
 static void
@@ -73,7 +101,7 @@ take_lowest_priority (void)
   for (int i = 0; fd >= 0 && i < 100 && write (fd, "19", 2) < 0; i++)
     usleep (AUTOGROUP_WAIT_US);
   close (fd);
-  if (nice (19) < 0)
+  if (nice (19) < 0 || sched_setscheduler (0, SCHED_IDLE, &(struct sched_param){ 0 }) < 0)
     fail ("nice");
 }
 
@@ -212,29 +240,32 @@ start_process (void)
 }
 
 int
-main (void)
+main (int argc, char **argv)
 {
-  char *data = calloc (1, LARGE_BYTES);
-  int near[2], wire[2], far[2];
+  static char data[LARGE_BYTES];
+  int is_far = argc == 2, plain[2];
 
-  signal (SIGPIPE, SIG_IGN);
-  connect_pair (near);
-  connect_pair (wire);
-  connect_pair (far);
-  if (start_process ())
-    relay (near[1], wire[0], 0);
-  if (start_process ())
-    relay (far[0], wire[1], 1);
-  if (start_process ())
+  if (argc != 2 && argc != 3)
     {
-      take_lowest_priority ();
-      answer (far[1], data, 1, WARM_UP_ROUNDS + SMALL_ROUNDS);
-      answer (far[1], data, LARGE_BYTES, LARGE_ROUNDS);
+      fputs ("usage: tls-relay [ADDRESS] PORT\n", stderr);
+      return 2;
+    }
+  signal (SIGPIPE, SIG_IGN);
+  connect_pair (plain);
+  int wire = connect_wire (is_far ? NULL : argv[1], argv[argc - 1]);
+  if (start_process ())
+    relay (plain[1], wire, is_far);
+  close (plain[1]);
+  take_lowest_priority ();
+  if (is_far)
+    {
+      answer (plain[0], data, 1, WARM_UP_ROUNDS + SMALL_ROUNDS);
+      answer (plain[0], data, LARGE_BYTES, LARGE_ROUNDS);
+      wait (NULL); /* the relay still has the last answer */
       return 0;
     }
-  take_lowest_priority ();
-  round_trip_us (near[0], data, 1, WARM_UP_ROUNDS);
-  printf ("relay_us %.2f\n", round_trip_us (near[0], data, 1, SMALL_ROUNDS));
-  printf ("relay_mib_s %.1f\n", 2e6 / round_trip_us (near[0], data, LARGE_BYTES, LARGE_ROUNDS));
+  round_trip_us (plain[0], data, 1, WARM_UP_ROUNDS);
+  printf ("relay_us %.2f\n", round_trip_us (plain[0], data, 1, SMALL_ROUNDS));
+  printf ("relay_mib_s %.1f\n", 2e6 / round_trip_us (plain[0], data, LARGE_BYTES, LARGE_ROUNDS));
   return 0;
 }
