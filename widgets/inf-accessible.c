@@ -97,6 +97,7 @@ inf_accessible_name_inner (GtkWidget *outer, GType type, const char *name)
       if (g_type_is_a (G_OBJECT_TYPE (child), type))
         gtk_accessible_update_property (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_PROPERTY_LABEL, name,
                                         -1);
-      inf_accessible_name_inner (child, type, name);
+      if (!GTK_IS_REVEALER (child)) /* the rows that an expander folds away have their own names */
+        inf_accessible_name_inner (child, type, name);
     }
 }

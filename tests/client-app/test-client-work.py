@@ -109,6 +109,10 @@ def sign_in(app, grid, steps):
         app.register(PASSPHRASE)
         app.found_grid()
         app.wait_shows("How many run it together")
+        # GTK 4.8 tells of what is folded away too. Now, since no window manager gives the keyboard back later.
+        if not app.find("Name of the Job"):
+            app.tab_to("More")
+            app.key(KEY_RETURN)
     with steps.step("sees four other computers join"):
         grid.add_others()
         app.select("Screens", "Peers")

@@ -307,6 +307,11 @@ class App:
         self.press(name)
         self.wait(f"“{item}” to choose", lambda: self.find(item))
         self.go_to(item)
+        # With GTK 4.18, what has the focus there is not always what is selected.
+        row = self.focused()
+        selection = row.get_parent().get_selection_iface() if role_of(row) == Atspi.Role.LIST_ITEM else None
+        if selection and not has_state(row, Atspi.StateType.SELECTED):
+            selection.select_child(row.get_index_in_parent())
         self.key(KEY_RETURN)
 
     def go_to(self, text):
@@ -320,6 +325,16 @@ class App:
                 self.key(KEY_TAB)
                 self.wait("another focus", lambda: self.focused() != before)
         raise AssertionError(f"the keyboard does not lead to “{text}”")
+
+    def tab_to(self, name):
+        """By Tab alone, which changes no number on its way."""
+        for _ in range(MOST_ROWS):
+            before = self.focused()
+            if name_of(before) == name:
+                return
+            self.key(KEY_TAB)
+            self.has_moved(before)
+        raise AssertionError(f"Tab does not lead to “{name}”")
 
     def has_moved(self, before):
         """Whether the focus moves on, as it does at once where it does."""
