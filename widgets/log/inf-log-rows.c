@@ -269,6 +269,8 @@ add_children (InfLogRows *self)
                                 GTK_ACCESSIBLE_ROLE_LIST_ITEM, "xalign", 0.0f, "yalign", 0.0f,
                                 "wrap-mode", PANGO_WRAP_CHAR, "text-overflow",
                                 GTK_INSCRIPTION_OVERFLOW_CLIP, NULL);
+      /* a screen reader may ask before the row is filled, and GTK 4.8 fails on NULL */
+      gtk_inscription_set_text (row.child, "");
       gtk_widget_set_can_target (GTK_WIDGET (row.child), FALSE);
       gtk_widget_set_parent (GTK_WIDGET (row.child), GTK_WIDGET (self));
       g_array_append_val (self->rows, row);
