@@ -2,6 +2,23 @@
 
 /* What GTK and libadwaita leave out for screen readers. */
 
+/**
+ * inf_accessible_new_unread:
+ * @type: of a widget that shows what its parent says already
+ *
+ * Returns: (transfer floating): one that screen readers pass over: by its state with GTK 4.8, by
+ *   its role with 4.18
+ */
+gpointer
+inf_accessible_new_unread (GType type)
+{
+  GtkAccessible *widget
+      = g_object_new (type, "accessible-role", GTK_ACCESSIBLE_ROLE_PRESENTATION, NULL);
+
+  gtk_accessible_update_state (widget, GTK_ACCESSIBLE_STATE_HIDDEN, TRUE, -1);
+  return widget;
+}
+
 static gboolean
 name_menu_item (GSignalInvocationHint *hint, guint n_values, const GValue *values, gpointer data)
 {

@@ -4,6 +4,7 @@
 
 G_BEGIN_DECLS
 
+gpointer inf_accessible_new_unread (GType type);
 void inf_accessible_name_menu_items (void);
 void inf_accessible_follow_stack (GtkWidget *stack);
 void inf_accessible_follow_revealer (GtkWidget *revealer);

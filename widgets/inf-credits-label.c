@@ -1,5 +1,6 @@
 #include "widgets/inf-credits-label.h"
 
+#include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-counter.h"
 #include "widgets/inf-phrases.h"
 
@@ -117,10 +118,10 @@ inf_credits_label_class_init (InfCreditsLabelClass *klass)
 static void
 inf_credits_label_init (InfCreditsLabel *self)
 {
-  self->label = GTK_LABEL (gtk_label_new ("0"));
+  self->label = inf_accessible_new_unread (GTK_TYPE_LABEL);
+  gtk_label_set_text (self->label, "0");
   gtk_widget_add_css_class (GTK_WIDGET (self->label), "numeric");
   gtk_widget_set_parent (GTK_WIDGET (self->label), GTK_WIDGET (self));
-  gtk_accessible_update_state (GTK_ACCESSIBLE (self->label), GTK_ACCESSIBLE_STATE_HIDDEN, TRUE, -1);
 }
 
 GtkWidget *

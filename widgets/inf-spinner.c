@@ -1,5 +1,7 @@
 #include "widgets/inf-spinner.h"
 
+#include "widgets/inf-accessible.h"
+
 /**
  * InfSpinner:
  *
@@ -51,10 +53,8 @@ inf_spinner_class_init (InfSpinnerClass *klass)
 static void
 inf_spinner_init (InfSpinner *self)
 {
-  self->spinner = gtk_spinner_new ();
+  self->spinner = inf_accessible_new_unread (GTK_TYPE_SPINNER);
   gtk_widget_set_parent (self->spinner, GTK_WIDGET (self));
-  gtk_accessible_update_state (GTK_ACCESSIBLE (self->spinner), GTK_ACCESSIBLE_STATE_HIDDEN, TRUE,
-                               -1);
 }
 
 GtkWidget *

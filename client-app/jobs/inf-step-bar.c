@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-step-bar.h"
 
 #include "client-app/jobs/inf-job-words.h"
+#include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>
 
@@ -51,9 +52,7 @@ make_row (Row *row, InfJobStepIndex step)
   row->row = gtk_list_box_row_new ();
   row->title = GTK_LABEL (gtk_label_new (inf_job_words_step (step)));
   row->time = GTK_LABEL (gtk_label_new (NULL));
-  row->mark = gtk_image_new ();
-  /* what it says is in the name of the row */
-  gtk_accessible_update_state (GTK_ACCESSIBLE (row->mark), GTK_ACCESSIBLE_STATE_HIDDEN, TRUE, -1);
+  row->mark = inf_accessible_new_unread (GTK_TYPE_IMAGE); /* the name of the row says it */
   gtk_label_set_xalign (row->title, 0);
   gtk_label_set_ellipsize (row->title, PANGO_ELLIPSIZE_END);
   gtk_widget_set_hexpand (GTK_WIDGET (row->title), TRUE);

@@ -1,5 +1,6 @@
 #include "client-app/results/inf-output-row.h"
 
+#include "widgets/inf-accessible.h"
 #include "widgets/inf-phrases.h"
 
 #include <glib/gi18n.h>
@@ -78,8 +79,7 @@ inf_output_row_init (InfOutputRow *self)
   gtk_widget_set_valign (names, GTK_ALIGN_CENTER);
   self->name = GTK_LABEL (add_label (GTK_BOX (names), 0, NULL));
   self->origin = GTK_LABEL (add_label (GTK_BOX (below), 0, "dim-label"));
-  self->icon = GTK_IMAGE (gtk_image_new ());
-  gtk_accessible_update_state (GTK_ACCESSIBLE (self->icon), GTK_ACCESSIBLE_STATE_HIDDEN, TRUE, -1);
+  self->icon = inf_accessible_new_unread (GTK_TYPE_IMAGE);
   gtk_box_append (GTK_BOX (below), GTK_WIDGET (self->icon));
   self->mark = GTK_LABEL (add_label (GTK_BOX (below), 0, "dim-label"));
   gtk_label_set_ellipsize (self->mark, PANGO_ELLIPSIZE_END);
