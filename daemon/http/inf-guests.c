@@ -223,7 +223,8 @@ inf_guests_make_address (const char *location, const char *remote_address, GErro
 {
   g_autoptr (GUri) uri = g_uri_parse (location, G_URI_FLAGS_SCHEME_NORMALIZE, NULL);
 
-  if (!uri || g_strcmp0 (g_uri_get_scheme (uri), "http") != 0 || g_uri_get_port (uri) <= 0)
+  if (!uri || g_strcmp0 (g_uri_get_scheme (uri), "http") != 0 || !g_uri_get_host (uri)
+      || !*g_uri_get_host (uri) || g_uri_get_port (uri) <= 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "“location” is where the node answers, as http://192.0.2.7:8001, not “%s”",

@@ -1,6 +1,7 @@
 #include "daemon/http/inf-http-body.h"
 
 #include "common/inf-error.h"
+#include "discovery/files/inf-file-find-message.h"
 #include "common/inf-json.h"
 #include "discovery/registry/inf-resource.h"
 #include "grid/job/inf-job-spec.h"
@@ -24,6 +25,17 @@ inf_http_body_parse (GBytes *body, GError **error)
   return object;
 }
 
+/* json-glib cuts numbers down to their type without a word. */
+static GVariant *
+read_value (JsonNode *node, const char *type)
+{
+  gint64 number = json_node_get_value_type (node) == G_TYPE_INT64 ? json_node_get_int (node) : 0;
+
+  if ((*type == 'u' && number != (guint32)number) || (*type == 't' && number < 0))
+    return NULL;
+  return json_gvariant_deserialize (node, type, NULL);
+}
+
 /**
  * inf_http_body_read_job:
  * @object: from anyone
@@ -40,9 +52,8 @@ inf_http_body_read_job (JsonObject *object, GError **error)
   for (const GList *link = names; link; link = link->next)
     {
       const char *type = inf_job_spec_get_key_type (link->data);
-      GVariant *value = type ? json_gvariant_deserialize (
-                            json_object_get_member (object, link->data), type, NULL)
-                             : NULL;
+      GVariant *value
+          = type ? read_value (json_object_get_member (object, link->data), type) : NULL;
       if (!value)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -99,6 +110,12 @@ read_resource (JsonNode *node, GError **error)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "“%s” is no SHA-256: 64 digits of hexadecimal are expected", hash);
+      return NULL;
+    }
+  if (draft.name && *draft.name && !inf_file_name_is_safe (draft.name))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "the “file_name” of %s is no plain name of a file", hash);
       return NULL;
     }
   JsonNode *size = json_object_get_member (object, "size");

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #define SWEEP_MS 1000
+#define IS_CUT "inf-is-cut"
 
 struct _InfHttpConnections
 {
@@ -63,6 +64,7 @@ inf_http_connections_cut (GSocket *socket)
 {
   const struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
 
+  g_object_set_data (G_OBJECT (socket), IS_CUT, socket);
   setsockopt (g_socket_get_fd (socket), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
   g_socket_shutdown (socket, TRUE, TRUE, NULL);
 }
@@ -102,7 +104,7 @@ cut_most_urgent (InfHttpConnections *connections)
 
   g_hash_table_iter_init (&iter, connections->deadlines_us);
   while (g_hash_table_iter_next (&iter, &socket, &deadline_us))
-    if (*(gint64 *)deadline_us < earliest_us)
+    if (*(gint64 *)deadline_us <= earliest_us)
       {
         earliest_us = *(gint64 *)deadline_us;
         earliest = socket;
@@ -126,6 +128,9 @@ inf_http_connections_give (InfHttpConnections *connections, GSocket *socket, gui
 
   if (!deadline_us)
     {
+      /* one that has made room must not take the place back with its last words */
+      if (g_object_get_data (G_OBJECT (socket), IS_CUT))
+        return;
       if (g_hash_table_size (connections->deadlines_us) == INF_HTTP_MAX_CONNECTIONS)
         cut_most_urgent (connections);
       deadline_us = g_new (gint64, 1);

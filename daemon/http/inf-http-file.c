@@ -161,6 +161,7 @@ choose_range (SoupServerMessage *message, guint64 size_bytes, guint64 *ret_start
   SoupRange first = is_readable && n_ranges > 0 ? ranges[0] : (SoupRange){ 0, -1 };
   if (is_readable)
     soup_message_headers_free_ranges (request, ranges);
+  soup_message_headers_remove (request, "Range"); /* or libsoup may apply it once more */
   if (!is_readable || n_ranges != 1)
     return TRUE;
   first.start = MAX (first.start, 0); /* the last so many bytes of a file that has fewer */

@@ -2,6 +2,7 @@
 #include "daemon/http/inf-http-body.h"
 #include "daemon/http/inf-http-private.h"
 #include "daemon/http/inf-http-problem.h"
+#include "daemon/http/inf-soup-leaks.h"
 
 #include "common/inf-error.h"
 #include "common/inf-json.h"
@@ -15,7 +16,8 @@
 
 /* How long a client may take, in seconds: for the head of a request, for its body, for reading some
  * more of the answer, and between two requests. Whoever does nothing has least, as they go first
- * when there are too many. */
+ * when there are too many. Who shows no token has HEAD_S for all of it, and so displaces nobody
+ * who is at work. */
 #define HEAD_S 10
 #define BODY_S 60
 #define ANSWER_S 30
@@ -39,6 +41,8 @@ struct _InfHttpServer
   GMainLoop *loop;
   SoupServer *soup;
   InfHttpConnections *connections;
+  GPtrArray *handshakes; /* the first messages of connections whose TLS is not set up yet */
+  InfSoupLeaks *leaks;   /* NULL where it has none */
   guint16 port;
 
   /* The last answer of a route that lets it be repeated */
@@ -99,6 +103,21 @@ set_corked (SoupServerMessage *message, gboolean is_corked)
     g_socket_set_option (socket, IPPROTO_TCP, TCP_CORK, is_corked, NULL);
 }
 
+static gboolean
+is_last_request (SoupServerMessage *message)
+{
+  return soup_message_headers_header_contains (soup_server_message_get_request_headers (message),
+                                               "Connection", "close");
+}
+
+/* Only files come in parts. libsoup would cut up any other answer, beyond its end too, and repeat
+ * it as often as a header of thousands of ranges asks. */
+static void
+ignore_ranges (SoupServerMessage *message)
+{
+  soup_message_headers_remove (soup_server_message_get_request_headers (message), "Range");
+}
+
 void
 inf_http_send_problem (SoupServerMessage *message, guint status, const char *code,
                        const char *detail)
@@ -130,6 +149,7 @@ repeat_answer (InfHttpServer *server, const InfHttpRoute *route, SoupServerMessa
 {
   if (route != server->fresh_route || g_get_monotonic_time () >= server->fresh_until_us)
     return FALSE;
+  ignore_ranges (message);
   set_corked (message, TRUE);
   soup_server_message_set_status (message, SOUP_STATUS_OK, NULL);
   soup_server_message_set_response (message, JSON_TYPE, SOUP_MEMORY_COPY,
@@ -146,11 +166,14 @@ send_answer (gpointer user_data)
   SoupServerMessage *message = call->message;
   SoupMessageHeaders *headers = soup_server_message_get_response_headers (message);
 
-  give (server, message, ANSWER_S);
+  if (call->caller != INF_WEB_CALLER_ANYBODY)
+    {
+      give (server, message, ANSWER_S);
+      g_signal_connect (message, "wrote-body-data", G_CALLBACK (on_wrote), server);
+    }
   soup_server_message_set_status (message, call->status, NULL);
   for (guint i = 0; call->headers && i < call->headers->len; i += 2)
     soup_message_headers_append (headers, call->headers->pdata[i], call->headers->pdata[i + 1]);
-  g_signal_connect (message, "wrote-body-data", G_CALLBACK (on_wrote), server);
   if (call->route->fresh_ms > 0)
     keep_answer (server, call);
   if (call->fd >= 0)
@@ -168,6 +191,7 @@ send_answer (gpointer user_data)
       soup_server_message_set_response (message, json ? JSON_TYPE : call->type,
                                         json ? SOUP_MEMORY_TAKE : SOUP_MEMORY_COPY, text,
                                         size_bytes);
+      ignore_ranges (message);
       set_corked (message, TRUE);
       soup_server_message_unpause (message);
     }
@@ -267,17 +291,19 @@ check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *re
 {
   const char *type = soup_message_headers_get_content_type (headers, NULL);
   gboolean is_json = type && g_ascii_strcasecmp (type, JSON_TYPE) == 0;
+  gboolean takes_body = g_str_equal (route->method, "POST") || g_str_equal (route->method, "PUT");
+  goffset size_bytes = soup_message_headers_get_content_length (headers);
 
   *ret_has_object = is_json && g_str_equal (route->method, "POST");
   *ret_why = "a body is JSON, and its Content-Type says so";
-  if ((g_str_equal (route->method, "POST") || g_str_equal (route->method, "PUT")) && !is_json
+  if (takes_body && !is_json
       && (!type || !route->body_type || g_ascii_strcasecmp (type, route->body_type) != 0))
     return SOUP_STATUS_UNSUPPORTED_MEDIA_TYPE;
   *ret_why = "a body's length is told by Content-Length";
   if (soup_message_headers_get_encoding (headers) == SOUP_ENCODING_CHUNKED)
     return SOUP_STATUS_LENGTH_REQUIRED;
   *ret_why = "a body has at most 4 MiB";
-  if (soup_message_headers_get_content_length (headers) > INF_HTTP_MAX_BODY_BYTES)
+  if (size_bytes < 0 || size_bytes > INF_HTTP_MAX_BODY_BYTES)
     return SOUP_STATUS_REQUEST_ENTITY_TOO_LARGE;
   return 0;
 }
@@ -311,7 +337,6 @@ refuse (SoupServerMessage *message, guint status, const char *code, const char *
     {
       gsize *left_bytes = g_new (gsize, 1);
       *left_bytes = MAX_IGNORED_BYTES;
-      soup_message_body_set_accumulate (soup_server_message_get_request_body (message), FALSE);
       g_signal_connect_data (message, "got-chunk", G_CALLBACK (on_ignored), left_bytes,
                              free_closure_data, 0);
       soup_message_headers_replace (response, "Connection", "close");
@@ -340,11 +365,14 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   SoupMessageHeaders *headers = soup_server_message_get_request_headers (message);
   SoupMessageHeaders *response = soup_server_message_get_response_headers (message);
   const char *host = soup_message_headers_get_one (headers, "Host");
+  const char *method = soup_server_message_get_method (message);
+  gboolean only_reads = g_str_equal (method, "GET") || g_str_equal (method, "HEAD");
   const InfHttpClaims claims = {
     .host = host ? host : "",
     .origin = soup_message_headers_get_one (headers, "Origin"),
     .authorization = soup_message_headers_get_one (headers, "Authorization"),
-    .cookie = soup_message_headers_get_one (headers, "Cookie"),
+    /* the page changes nothing, so a cookie that goes astray needn't be able to */
+    .cookie = only_reads ? soup_message_headers_get_one (headers, "Cookie") : NULL,
   };
   g_autoptr (GString) allowed = g_string_new (NULL);
   g_autofree char *name = NULL, *node = NULL;
@@ -352,11 +380,10 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   const char *why;
   guint status;
 
-  give (server, message, BODY_S);
   soup_message_headers_append (response, "Cache-Control", "no-store");
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
   /* libsoup closes without saying so (RFC 9112, 9.6), which some clients count as an error. */
-  if (soup_message_headers_header_contains (headers, "Connection", "close"))
+  if (is_last_request (message))
     soup_message_headers_append (response, "Connection", "close");
   if ((why = inf_http_access_refuse (server->key, &claims)) != NULL)
     {
@@ -369,8 +396,7 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
               "what stands behind the ? is no UTF-8 text");
       return;
     }
-  const InfHttpRoute *route
-      = find_route (server->routes, soup_server_message_get_method (message), path, &name, allowed);
+  const InfHttpRoute *route = find_route (server->routes, method, path, &name, allowed);
   if (!route)
     {
       if (allowed->len)
@@ -397,6 +423,11 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
     }
   if (repeat_answer (server, route, message))
     return;
+  if (!only_reads)
+    {
+      give (server, message, BODY_S);
+      soup_message_body_set_accumulate (soup_server_message_get_request_body (message), TRUE);
+    }
 
   InfHttpCall *call = g_new0 (InfHttpCall, 1);
   call->route = route;
@@ -419,12 +450,16 @@ on_request (SoupServer *soup, SoupServerMessage *message, const char *path, GHas
 {
   InfHttpServer *server = user_data;
   InfHttpCall *call = g_object_steal_data (G_OBJECT (message), "call");
+  SoupMessageBody *body = soup_server_message_get_request_body (message);
   g_autoptr (GError) error = NULL;
 
-  give (server, message, 0);
-  call->body = soup_message_body_flatten (soup_server_message_get_request_body (message));
+  if (call->caller != INF_WEB_CALLER_ANYBODY)
+    give (server, message, 0);
+  call->body = soup_message_body_get_accumulate (body) ? soup_message_body_flatten (body)
+                                                       : g_bytes_new (NULL, 0);
   if (call->has_object && !(call->object = inf_http_body_parse (call->body, &error)))
     {
+      give (server, message, ANSWER_S);
       inf_http_send_problem (message, SOUP_STATUS_BAD_REQUEST, "Invalid", error->message);
       inf_http_call_free (call);
       return;
@@ -436,14 +471,41 @@ on_request (SoupServer *soup, SoupServerMessage *message, const char *path, GHas
 }
 
 static void
-on_started (SoupServer *soup, SoupServerMessage *message, gpointer server)
+on_handshake_ended (SoupServerMessage *message, InfHttpServer *server)
 {
+  g_signal_handlers_disconnect_by_func (message, on_handshake_ended, server);
+  g_ptr_array_remove_fast (server->handshakes, message);
+}
+
+static void
+note_handshake (InfHttpServer *server, SoupServerMessage *message)
+{
+  GObject *socket = G_OBJECT (soup_server_message_get_socket (message));
+
+  if (!g_object_replace_data (socket, "inf-has-begun", NULL, socket, NULL, NULL))
+    return;
+  g_ptr_array_add (server->handshakes, g_object_ref (message));
+  g_signal_connect (message, "connected", G_CALLBACK (on_handshake_ended), server);
+  g_signal_connect (message, "disconnected", G_CALLBACK (on_handshake_ended), server);
+}
+
+static void
+on_started (SoupServer *soup, SoupServerMessage *message, InfHttpServer *server)
+{
+  if (soup_server_is_https (soup))
+    note_handshake (server, message);
+  if (server->leaks)
+    inf_soup_leaks_note_request (server->leaks, message);
+  /* libsoup also reads the bodies of requests that it refuses itself, and never shows us. */
+  soup_message_body_set_accumulate (soup_server_message_get_request_body (message), FALSE);
   give (server, message, HEAD_S);
 }
 
 static void
 on_done (SoupServer *soup, SoupServerMessage *message, gpointer server)
 {
+  if (is_last_request (message))
+    return; /* closing sends what is held back, in one packet with the end */
   set_corked (message, FALSE);
   give (server, message, IDLE_S);
 }
@@ -507,10 +569,13 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
   server->soup = g_object_new (SOUP_TYPE_SERVER, "raw-paths", TRUE, "tls-certificate",
                                place->certificate, NULL);
   server->connections = inf_http_connections_new ();
+  server->handshakes = g_ptr_array_new_with_free_func (g_object_unref);
   soup_server_add_early_handler (server->soup, NULL, on_head, server, NULL);
   soup_server_add_handler (server->soup, NULL, on_request, server, NULL);
   g_signal_connect (server->soup, "request-started", G_CALLBACK (on_started), server);
   g_signal_connect (server->soup, "request-finished", G_CALLBACK (on_done), server);
+  /* what libsoup calls an answer with status 500, after which the connection goes on */
+  g_signal_connect (server->soup, "request-aborted", G_CALLBACK (on_done), server);
   if (!listen_at (server, place, place->port, &local_error))
     {
       if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
@@ -522,17 +587,35 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
         return FALSE;
     }
   let_more_wait (server->soup);
+  server->leaks = inf_soup_leaks_new ();
   server->port = read_port (server->soup);
   return TRUE;
+}
+
+/* Up to 3.6.5, libsoup frees a connection under its handshake, which then ends and uses it. */
+static void
+end_handshakes (InfHttpServer *server)
+{
+  g_autoptr (GSList) listeners = soup_server_get_listeners (server->soup);
+
+  for (const GSList *link = listeners; link; link = link->next)
+    g_socket_shutdown (link->data, TRUE, TRUE, NULL);
+  for (guint i = 0; i < server->handshakes->len; i++)
+    inf_http_connections_cut (soup_server_message_get_socket (server->handshakes->pdata[i]));
+  while (server->handshakes->len > 0)
+    g_main_context_iteration (server->context, TRUE);
 }
 
 static void
 close_soup (InfHttpServer *server)
 {
+  end_handshakes (server);
   soup_server_disconnect (server->soup);
   while (g_main_context_iteration (server->context, FALSE))
     ;
   g_clear_object (&server->soup);
+  g_clear_pointer (&server->handshakes, g_ptr_array_unref);
+  g_clear_pointer (&server->leaks, inf_soup_leaks_free);
   g_clear_pointer (&server->connections, inf_http_connections_free);
 }
 

@@ -6,8 +6,10 @@ import json
 import os
 import shutil
 import socket
+import struct
 import subprocess
 import tempfile
+import unittest
 import urllib.parse
 
 TIMEOUT_S = 60
@@ -20,6 +22,7 @@ class Node:
     def __init__(self, infinity):
         self.infinity = infinity
         self.home = tempfile.mkdtemp(prefix="infinity-http-")
+        self.environment = {name: value for name, value in os.environ.items() if "DISPLAY" not in name} | {"INFINITY_HOME": self.home}
         with open(os.path.join(self.home, "settings.ini"), "w", encoding="utf-8") as file:
             file.write("[node]\nport=0\n[web]\nport=0\n")
         self.run("grid", "create", "wood", "--node-name", "oak")
@@ -32,9 +35,8 @@ class Node:
             self.bytes = file.read()
         self.hash = self.run("files", "add", self.file).split()[0]
 
-    def run(self, *words):
-        env = {name: value for name, value in os.environ.items() if "DISPLAY" not in name}
-        done = subprocess.run([self.infinity, *words], env={**env, "INFINITY_HOME": self.home}, check=False,
+    def run(self, *words, **variables):
+        done = subprocess.run([self.infinity, *words], env=self.environment | variables, check=False,
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=TIMEOUT_S)
         assert done.returncode == 0, (words, done)
         return done.stdout.strip()
@@ -70,8 +72,22 @@ class Node:
         found = self.call(method, path, body, **headers)
         assert found[0] == status, (method, path, headers, found[0], found[2])
 
+    def listen(self, place):
+        self.run("web", "listen", place)
+        self.address = urllib.parse.urlsplit(self.run("web", "address"))
+
     def connect(self):
         return socket.create_connection((self.address.hostname, self.address.port), timeout=TIMEOUT_S)
+
+    def read_memory_mib(self):
+        with socket.socket(socket.AF_UNIX) as bus:
+            bus.connect(os.path.join(self.home, "bus"))
+            pid, _, _ = struct.unpack("3i", bus.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+        with open(f"/proc/{pid}/status", encoding="utf-8") as file:
+            kib = {line.split(":")[0]: int(line.split()[1]) for line in file if line.endswith(" kB\n")}
+        if kib["VmSize"] > 1 << 30:
+            raise unittest.SkipTest("a sanitizer holds back what is freed")
+        return kib["RssAnon"] / 1024
 
     def end(self):
         try:

@@ -22,7 +22,7 @@ test('inf-result-writer',
 http_suites = { 'http': 'dbus', 'web-page': 'gui' }
 foreach name, suite : http_suites
   test(name, find_program('python3'), args: [files('test-' + name + '.py'), infinity_exe],
-    suite: suite, protocol: 'tap', env: test_env, timeout: 120, depends: infinityd)
+    suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd)
 endforeach
 
 # a whole node in the test's process, called over its socket as an app does

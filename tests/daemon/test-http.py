@@ -13,6 +13,7 @@ import http.server
 import json
 import os
 import re
+import select
 import ssl
 import subprocess
 import sys
@@ -85,7 +86,7 @@ def test_bad_requests(node):
 
 def test_jobs(node):
     for job in ({}, {"program": ""}, {"program": "taskadd", "nodes": "many"},
-                {"program": "taskadd", "colour": "red"}, [], 7):
+                {"program": "taskadd", "colour": "red"}, {"program": "taskadd", "nodes": 2 ** 32 + 1}, [], 7):
         assert node.post("/api/jobs", job)[0] == 400, job
     for hostile in ("{" * 100000, "['\"', " + "[" * 1000000, '[/* " */' + "[" * 1000000, '{"a": "\\ud800\\u0041"}'):
         node.must_fail(400, "POST", "/api/jobs", hostile, Content_Type="application/json")
@@ -119,7 +120,8 @@ def test_foreign_pages(node):
                                             Access_Control_Request_Method="POST", **headers)
             assert status == 403 and not [name for name in answered if name.lower().startswith("access-control")]
     for kind in (form, "text/plain", "multipart/form-data; boundary=a", None):
-        node.must_fail(415, "POST", "/api/jobs", job, token="", Cookie=cookie, Content_Type=kind)
+        node.must_fail(415, "POST", "/api/jobs", job, Content_Type=kind)
+    node.must_fail(401, "POST", "/api/jobs", job, token="", Cookie=cookie, Content_Type="application/json")
     assert node.get("/api/jobs?state=active") == []
 
 
@@ -175,6 +177,13 @@ def test_resources(node):
         status, _, data = node.call("GET", path, Range=f"bytes={asked}", **wanted)
         assert status == 200 and len(data) == BIG_BYTES, (asked, status)
     node.must_fail(416, "GET", path, Range=f"bytes={BIG_BYTES}-", **wanted)
+
+
+def test_only_files_come_in_parts(node):
+    for path in ("/page/page.js", "/api/node/health"):
+        whole = node.get(path)
+        for asked in ("0-99999999", "-99999999", ",".join(["0-"] * 9000)):
+            assert node.get(path, token="", Range=f"bytes={asked}") == whole
 
 
 def test_metrics(node):
@@ -267,13 +276,73 @@ def test_slow_and_many_clients(node):
             client.close()
 
 
+def test_bodies_of_strangers_are_not_kept(node):
+    """Also where libsoup refuses the request itself, or takes its length for endless."""
+    for target, length in (("*", 1 << 40), ("/%", 1 << 40), ("/", -1)):
+        before_mib = node.read_memory_mib()
+        with node.connect() as client, contextlib.suppress(ConnectionError):
+            client.sendall(f"GET {target} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {length}\r\n\r\n".encode())
+            client.sendall(bytes(128 << 20))
+            assert node.read_memory_mib() < before_mib + 64, target
+
+
+def test_connections_leave_nothing(node):
+    """Whether the node ends them, the client does, or they never get as far as TLS."""
+    def connect_often(n, headers):
+        for _ in range(n):
+            with node.connect() as client, contextlib.suppress(ConnectionError):
+                client.sendall(b"GET /api/node/health HTTP/1.1\r\nHost: localhost\r\n%s\r\n" % headers)
+                client.recv(1000)
+        return node.read_memory_mib()
+
+    for place, n, headers in (("here", 8000, b"Connection: close\r\n"), ("here", 1000, b""), ("127.0.0.1", 300, b"")):
+        node.listen(place)
+        before_mib = connect_often(100, headers)
+        assert connect_often(n, headers) < before_mib + 2, (place, headers)
+    node.listen("here")
+
+
+def test_closed_in_mid_handshake(node):
+    """The owner closes it while a stranger says nothing, and the node lives on."""
+    node.listen("127.0.0.1")
+    context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
+    with node.connect(), context.wrap_socket(node.connect(), server_hostname="localhost"):
+        node.listen("here")
+    test_health_is_open(node)
+
+
+def test_all_places_wait(node):
+    """More wait for a change than there are places: some are cut off, and the next is answered."""
+    version = node.put("/api/table/user/awaited", b"")[2]["version"]
+    with contextlib.ExitStack() as stack:
+        clients = []
+        for _ in range(140):
+            clients.append(stack.enter_context(node.connect()))
+            clients[-1].sendall(f"GET /api/table/user/awaited?after={version} HTTP/1.1\r\nHost: localhost\r\n"
+                                f"Authorization: Bearer {node.token}\r\n\r\n".encode())
+        test_health_is_open(node)
+        assert select.select(clients, [], [], TIMEOUT_S)[0]
+    assert node.put("/api/table/user/awaited", b"now")[0] == 200
+
+
+def test_strangers_displace_no_download(node):
+    with contextlib.ExitStack() as stack:
+        connection = stack.enter_context(contextlib.closing(http.client.HTTPConnection(node.address.netloc, timeout=TIMEOUT_S)))
+        connection.request("GET", f"/api/node/resources/{node.hash}",
+                           headers={"Authorization": f"Bearer {node.token}", "Accept": "application/octet-stream"})
+        answer = connection.getresponse()
+        for _ in range(200):
+            stack.enter_context(node.connect()).sendall(b"POST /api/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n")
+        test_health_is_open(node)
+        assert answer.read() == node.bytes
+
+
 def test_tls(node):
     """Opened to others it is with TLS, and the fingerprint is that of the certificate."""
     node.run("web", "listen", "127.0.0.1")
     address = urllib.parse.urlsplit(node.run("web", "address"))
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with contextlib.closing(http.client.HTTPSConnection(address.netloc, timeout=TIMEOUT_S, context=context)) as connection:
+    context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
+    with contextlib.closing(http.client.HTTPSConnection("localhost", address.port, timeout=TIMEOUT_S, context=context)) as connection:
         connection.request("GET", "/api/jobs", headers={"Authorization": f"Bearer {node.token}"})
         answer = connection.getresponse()
         assert answer.status == 200 and isinstance(json.load(answer), list)
@@ -281,13 +350,11 @@ def test_tls(node):
                            headers={"Authorization": f"Bearer {node.token}", "Accept": "application/octet-stream"})
         assert connection.getresponse().read() == node.bytes
         found = hashlib.sha256(connection.sock.getpeercert(binary_form=True)).hexdigest().upper()
-    done = subprocess.run([node.infinity, "web"], env={**os.environ, "INFINITY_HOME": node.home, "DISPLAY": ""},
-                          capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
+    done = subprocess.run([node.infinity, "web"], env=node.environment, capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
     assert ":".join(found[i:i + 2] for i in range(0, 64, 2)) in done.stderr, done
     node.run("web", "listen", "--plain", "127.0.0.1")
     assert node.run("web", "address").startswith("http://")
-    node.run("web", "listen", "here")
-    node.address = urllib.parse.urlsplit(node.run("web", "address"))
+    node.listen("here")
     test_health_is_open(node)
 
 
@@ -374,7 +441,8 @@ def test_guests(node):
         assert node.post("/api/supernode/register", {"name": "elm", **answer}, token=token)[0] == 403
         assert node.post("/api/supernode/register", answer)[0] == 400, "the owner's token says no name"
         for bad in ({"location": "here"}, {"location": "http://192.0.2.1:80"}, {"location": 7}, {"resources": 7}, {"resources": [7]},
-                    {"resources": [{"hash_id": "7"}]}, {"location": "https://localhost:1"}):
+                    {"resources": [{"hash_id": "7"}]}, {"location": "https://localhost:1"}, {"location": "http:x"},
+                    {"location": "http:///"}, {"resources": [{"hash_id": hash_id, "file_name": "../a"}]}):
             assert node.post("/api/supernode/register", {**answer, **bad}, token=token)[0] == 400, bad
         status, _, told = node.post("/api/supernode/register", answer, token=token)
         assert (status, told["name"], told["resources"]) == (200, "ash", 2), told
@@ -440,11 +508,15 @@ def test_guests_never_end(node):
     node.post("/api/supernode/alive", {})
 
 
-TESTS = (test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
+# Those that look at its memory come first, while none is free for it to use again.
+TESTS = (test_connections_leave_nothing, test_bodies_of_strangers_are_not_kept,
+         test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_node_token, test_resources, test_table,
          test_table_by_etags, test_table_by_prefix, test_guests,
          test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
-         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_a_file_shrinks)
+         test_only_files_come_in_parts, test_strangers_displace_no_download, test_all_places_wait,
+         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
+         test_a_file_shrinks)
 
 
 def main():

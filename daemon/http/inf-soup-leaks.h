@@ -1,0 +1,19 @@
+#pragma once
+
+#include <libsoup/soup.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfSoupLeaks:
+ *
+ * Frees what a server of libsoup 3.2 forgets. Belongs to the context that the server listens in.
+ */
+typedef struct _InfSoupLeaks InfSoupLeaks;
+
+InfSoupLeaks *inf_soup_leaks_new (void);
+void inf_soup_leaks_free (InfSoupLeaks *leaks);
+
+void inf_soup_leaks_note_request (InfSoupLeaks *leaks, SoupServerMessage *message);
+
+G_END_DECLS
