@@ -2,6 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-paths.h"
 
 #include <string.h>
 
@@ -41,6 +42,26 @@ has_display (void)
   return g_getenv ("DISPLAY") || g_getenv ("WAYLAND_DISPLAY");
 }
 
+/* Every user of this machine can read a browser's command line, and could be in before it. So the
+ * browser gets a file that only the owner can read, which leads on to @address. */
+static gboolean
+open_in_browser (const char *address)
+{
+  g_autoptr (GAppInfo) browser = g_app_info_get_default_for_uri_scheme ("http");
+  g_autofree char *state_dir = inf_paths_state_dir ();
+  g_autoptr (GFile) file = g_file_new_build_filename (state_dir, "web-login.html", NULL);
+  g_autofree char *html = g_markup_printf_escaped (
+      "<!DOCTYPE html><html lang=\"en\"><title>Infinity</title>"
+      "<meta http-equiv=\"refresh\" content=\"0;url=%s\"><a href=\"%s\">Go on</a></html>\n",
+      address, address);
+  GList files = { .data = file };
+
+  return browser
+         && g_file_set_contents_full (g_file_peek_path (file), html, -1,
+                                      G_FILE_SET_CONTENTS_CONSISTENT, 0600, NULL)
+         && g_app_info_launch (browser, &files, NULL, NULL);
+}
+
 static int
 run_web (char **arguments, GError **error)
 {
@@ -52,9 +73,10 @@ run_web (char **arguments, GError **error)
       || !require_address (address, error))
     return INF_EXIT_FAILURE;
   tell_fingerprint (inf_dbus_web1_get_fingerprint (web));
-  if (has_display () && g_app_info_launch_default_for_uri (address, NULL, NULL))
-    return INF_EXIT_SUCCESS;
-  inf_terminal_message ("Within a minute, this address lets one browser in:");
+  if (has_display () && open_in_browser (address))
+    inf_terminal_message ("If the browser shows no page, give it this address within a minute:");
+  else
+    inf_terminal_message ("Within a minute, this address lets one browser in:");
   line = g_strconcat (address, "\n", NULL);
   inf_terminal_print (line);
   return INF_EXIT_SUCCESS;
@@ -126,7 +148,7 @@ static const GOptionEntry listen_options[] = {
 const InfCommand inf_commands_web[] = {
   { .name = "web",
     .summary = "Open this node's page in the browser",
-    .details = "Without a display it prints the address instead.",
+    .details = "It prints the address too, for a browser that it can't open.",
     .run = run_web },
   { .name = "web address", .summary = "Print where this node answers HTTP", .run = run_address },
   { .name = "web token",

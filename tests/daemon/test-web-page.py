@@ -8,6 +8,7 @@ import contextlib
 import http.server
 import json
 import os
+import pathlib
 import sys
 import threading
 import urllib.parse
@@ -114,6 +115,20 @@ def test_live(node, window):
     assert not complaints, complaints
 
 
+def test_opened_in_private(node, window):
+    """The browser's command line, which every user can read, has nothing that lets in."""
+    data = pathlib.Path(node.home, "desktop")
+    (data / "applications").mkdir(parents=True)
+    (data / "applications/browser.desktop").write_text("[Desktop Entry]\nType=Application\nName=Browser\nExec=echo opens %f\n")
+    (data / "mimeapps.list").write_text("[Default Applications]\nx-scheme-handler/http=browser.desktop\n")
+    printed = node.run("web", DISPLAY=":none", XDG_DATA_HOME=str(data), XDG_CONFIG_HOME=str(data))
+    path, = (pathlib.Path(line.removeprefix("opens ")) for line in printed.splitlines() if line.startswith("opens "))
+    assert path.stat().st_mode & 0o077 == 0
+    window.command("Network.clearBrowserCookies")
+    window.open(path.as_uri())
+    window.wait_for("return document.getElementById('name')?.textContent === 'oak'")
+
+
 def test_pages_elsewhere(node, window):
     """They are run by the owner's own browser, which is signed in; they read nothing and change nothing."""
     base = log_in(node, window)
@@ -199,7 +214,7 @@ def test_looks(node, window):
     assert not complaints, complaints
 
 
-TESTS = (test_live, test_pages_elsewhere, test_trouble, test_looks)
+TESTS = (test_live, test_opened_in_private, test_pages_elsewhere, test_trouble, test_looks)
 
 
 def main():
