@@ -26,6 +26,7 @@ fuzz_targets = {
   'gossip': fuzz_grid_dep,
   'gossip-state': gossip_dep,
   'hello': fuzz_grid_dep,
+  'http-framing': grid_internet_dep,
   'http-head': tasks_fetch_dep,
   'http-request': daemon_dep,
   'identity-file': fuzz_grid_dep,

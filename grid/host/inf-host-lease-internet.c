@@ -9,6 +9,8 @@
 #define MEMBERS_INTERVAL_S 10
 #define PROXY_URL "http://" INF_SANDBOX_PROXY_ADDRESS ":" G_STRINGIFY (INF_SANDBOX_PROXY_PORT)
 #define CERTIFICATES "/etc/ssl/certs"
+/* A job must not fill the disk by asking for ever new names. */
+#define MAX_LASTING_LINES 10000
 
 static void
 add_address (GArray *addresses, const char *text)
@@ -38,6 +40,8 @@ update_members (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
+/* A lease's log ends with it, and its job can print anything there. The node's own is for the owner
+ * who is asked later what this machine did. */
 static void
 on_asked (const char *line, gpointer user_data)
 {
@@ -46,6 +50,11 @@ on_asked (const char *line, gpointer user_data)
 
   if (self->log)
     inf_lease_log_append (self->log, text, strlen (text));
+  if (self->n_asked < MAX_LASTING_LINES)
+    g_message ("job of %s: %s%s", self->client_name, line,
+               ++self->n_asked == MAX_LASTING_LINES
+                   ? "; further hosts are in “infinity host log” only"
+                   : "");
 }
 
 static void

@@ -19,20 +19,21 @@ typedef struct
 /* IANA IPv4 Special-Purpose Address Registry (RFC 6890), what isn't globally reachable there;
  * multicast (RFC 5771); and the old relays from IPv4 to IPv6 (RFC 7526). */
 static const Block special_ipv4[] = {
-  { { 0 }, 8 },             /* this network */
-  { { 10 }, 8 },            /* private */
-  { { 100, 64 }, 10 },      /* behind a provider's NAT */
-  { { 127 }, 8 },           /* loopback */
-  { { 169, 254 }, 16 },     /* link-local; clouds have their machines' secrets there */
-  { { 172, 16 }, 12 },      /* private */
-  { { 192, 0, 0 }, 24 },    /* protocols */
-  { { 192, 0, 2 }, 24 },    /* documentation */
-  { { 192, 88, 99 }, 24 },  /* 6to4 relays */
-  { { 192, 168 }, 16 },     /* private */
-  { { 198, 18 }, 15 },      /* benchmarks */
-  { { 198, 51, 100 }, 24 }, /* documentation */
-  { { 203, 0, 113 }, 24 },  /* documentation */
-  { { 224 }, 3 },           /* multicast, reserved, broadcast */
+  { { 0 }, 8 },                 /* this network */
+  { { 10 }, 8 },                /* private */
+  { { 100, 64 }, 10 },          /* behind a provider's NAT */
+  { { 127 }, 8 },               /* loopback */
+  { { 168, 63, 129, 16 }, 32 }, /* in no registry: where Azure has its machines' secrets */
+  { { 169, 254 }, 16 },         /* link-local; clouds have their machines' secrets there */
+  { { 172, 16 }, 12 },          /* private */
+  { { 192, 0, 0 }, 24 },        /* protocols */
+  { { 192, 0, 2 }, 24 },        /* documentation */
+  { { 192, 88, 99 }, 24 },      /* 6to4 relays */
+  { { 192, 168 }, 16 },         /* private */
+  { { 198, 18 }, 15 },          /* benchmarks */
+  { { 198, 51, 100 }, 24 },     /* documentation */
+  { { 203, 0, 113 }, 24 },      /* documentation */
+  { { 224 }, 3 },               /* multicast, reserved, broadcast */
 };
 
 /* IANA IPv6 Special-Purpose Address Registry, what lies in 2000::/3. Teredo and 6to4 lead to IPv4

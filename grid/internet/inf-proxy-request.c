@@ -1,14 +1,15 @@
 #include "grid/internet/inf-proxy-request.h"
 
 #include "common/inf-error.h"
+#include "grid/internet/inf-http-framing.h"
 
 #include <string.h>
 
-/* The head of a request to a proxy (RFC 9112), from a job. A connection carries one request: the
- * server is told to close it after its answer, so that nothing but this head has to be understood.
- * What isn't clearly right is refused, and nothing is mended: others may read it in another way. */
+/* The head of a request to a proxy (RFC 9112), from a job. What isn't clearly right is refused, and
+ * nothing is mended: others may read it in another way. */
 
 #define HTTP_PORT 80
+#define CLOSING "Connection: close\r\n"
 #define MAX_HOST_BYTES 253
 
 /* Of the connection between client and proxy, not of the request; and Host, which is written anew
@@ -82,8 +83,9 @@ write_host (const InfProxyRequest *request)
 {
   gboolean is_ipv6 = strchr (request->host, ':') != NULL;
 
-  g_string_append_printf (request->head, "Host: %s%s%s", is_ipv6 ? "[" : "", request->host,
-                          is_ipv6 ? "]" : "");
+  g_string_append (request->head, is_ipv6 ? "Host: [" : "Host: ");
+  g_string_append (request->head, request->host);
+  g_string_append (request->head, is_ipv6 ? "]" : "");
   if (request->port != HTTP_PORT)
     g_string_append_printf (request->head, ":%u", request->port);
   g_string_append (request->head, "\r\n");
@@ -112,6 +114,7 @@ read_first_line (InfProxyRequest *request, const char *line, GError **error)
   g_string_append_printf (request->head, "%s %s%s %s\r\n", words[0], *target == '/' ? "" : "/",
                           target, words[2]);
   write_host (request);
+  request->is_last = g_str_equal (words[2], "HTTP/1.0");
   return TRUE;
 }
 
@@ -133,8 +136,20 @@ read_header (InfProxyRequest *request, const char *line, GError **error)
   if (!name || !is_token (name))
     return fail (error, "a header without a name");
   if (!request->is_tunnel && !is_dropped (name))
-    g_string_append_printf (request->head, "%s\r\n", line);
+    g_string_append (g_string_append (request->head, line), "\r\n");
+  if (g_ascii_strcasecmp (name, "Connection") == 0 && strcasestr (colon, "close"))
+    request->is_last = TRUE;
   return TRUE;
+}
+
+static gboolean
+has_clear_length (const GString *head)
+{
+  InfHttpFraming framing;
+
+  inf_http_framing_init (&framing, INF_HTTP_FRAMING_REQUEST);
+  inf_http_framing_feed (&framing, head->str, head->len);
+  return framing.state != INF_HTTP_FRAMING_BROKEN;
 }
 
 /* Control characters may end a line for one reader and not for another. */
@@ -178,10 +193,26 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
     if (!read_header (&parsed, lines[i], error))
       return FALSE;
   if (!parsed.is_tunnel)
-    g_string_append (parsed.head, "Connection: close\r\n\r\n");
+    g_string_append (parsed.head, parsed.is_last ? CLOSING "\r\n" : "\r\n");
+  if (!has_clear_length (parsed.head))
+    return fail (error, "the length of its body is unclear");
   *request = parsed;
   parsed = (InfProxyRequest){ .head = NULL };
   return TRUE;
+}
+
+/**
+ * inf_proxy_request_make_last:
+ * @request: a request
+ *
+ * Asks the server to close the connection after its answer, from which the client learns of it.
+ */
+void
+inf_proxy_request_make_last (InfProxyRequest *request)
+{
+  if (!request->is_tunnel && !request->is_last)
+    g_string_insert (request->head, (gssize)request->head->len - 2, CLOSING);
+  request->is_last = TRUE;
 }
 
 void

@@ -9,6 +9,7 @@ G_BEGIN_DECLS
 /**
  * InfProxyRequest:
  * @is_tunnel: whether it asks for a connection alone (CONNECT)
+ * @is_last: whether the connection ends after its answer
  * @host: a name in small letters without a final dot, or an address; not resolved yet
  * @port: the port there
  * @head: what the server gets in the place of what the client sent; empty for a tunnel
@@ -18,6 +19,7 @@ G_BEGIN_DECLS
 typedef struct
 {
   gboolean is_tunnel;
+  gboolean is_last;
   char *host;
   guint16 port;
   GString *head;
@@ -26,6 +28,7 @@ typedef struct
 gsize inf_proxy_request_find_end (const char *data, gsize size_bytes);
 gboolean inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_bytes,
                                   GError **error);
+void inf_proxy_request_make_last (InfProxyRequest *request);
 void inf_proxy_request_clear (InfProxyRequest *request);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfProxyRequest, inf_proxy_request_clear)

@@ -13,6 +13,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -20,7 +21,8 @@
 
 /* One thread accepts, and each connection has one while it lasts, in which everything is done in
  * order: read the request, resolve the name, look at the addresses, connect, pass bytes on. Names
- * are resolved once, and what was looked at is what is connected to. */
+ * are resolved once, and what was looked at is what is connected to. Further requests for the same
+ * host and port go over the same connection. */
 
 #define MAX_CONNECTIONS 128
 #define REQUEST_TIMEOUT_MS 30000
@@ -36,14 +38,17 @@
 #define FIRST_FREE_PORT 1024
 /* So many hosts are told apart in the log; a job that asks for more is in there more than once. */
 #define MAX_LOGGED 4096
+/* What asking for a name and connecting count as: or a job could do both without any limit. */
+#define ATTEMPT_BYTES 1024
 
 struct _InfProxy
 {
   gatomicrefcount ref_count;
   InfInternetPolicy policy;
   char *job_names;
-  int stop_fd;  /* readable once it is to stop */
-  int crowd_fd; /* readable while somebody waits for a place */
+  int stop_fd;    /* readable once it is to stop */
+  int crowd_fd;   /* readable while somebody waits for a place */
+  int is_crowded; /* atomic: the same */
   int listening_fd;
   InfRelayBudget *budget;
 
@@ -163,9 +168,9 @@ check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 }
 
 static gboolean
-check_budget (InfProxy *self, GError **error)
+charge_attempt (const InfRelay *relay, GError **error)
 {
-  if (!inf_relay_budget_is_used_up (self->budget))
+  if (inf_relay_charge (relay, ATTEMPT_BYTES))
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                        "the job has sent and received as much as this machine's owner allows");
@@ -273,9 +278,6 @@ reach (InfProxy *self, const InfProxyRequest *request, GError **error)
   guint n_tried = 0;
   int code, fd = -1;
 
-  if (!check_port (self, request, error) || !check_name (self, request, error)
-      || !check_budget (self, error))
-    return -1;
   code = getaddrinfo (request->host, port, &hints, &found);
   if (code != 0)
     {
@@ -306,35 +308,44 @@ reach (InfProxy *self, const InfProxyRequest *request, GError **error)
 
 /* One connection */
 
-/* Returns: the size of the request's head, with what follows it behind it in @buffer; 0 on failure
- */
+typedef struct
+{
+  InfProxy *proxy;
+  InfRelay relay;
+  char *host; /* whom the relay's server socket leads to; NULL without one */
+  guint16 port;
+} Connection;
+
+/* Reads until @buffer begins with the whole head of a request.
+ *
+ * Returns: the size of that; 0 on failure */
 static gsize
-read_head (InfProxy *self, int fd, char *buffer, gsize *ret_size, GError **error)
+read_head (InfProxy *self, int fd, GString *buffer, GError **error)
 {
   gint64 deadline_us = g_get_monotonic_time () + REQUEST_TIMEOUT_MS * 1000;
-  gsize size = 0, end = 0;
+  char part[INF_PROXY_REQUEST_MAX_BYTES];
+  gsize end;
 
-  while (end == 0 && size < INF_PROXY_REQUEST_MAX_BYTES)
+  while (!(end = inf_proxy_request_find_end (buffer->str, MIN (buffer->len, sizeof part))))
     {
-      gint64 left_ms = (deadline_us - g_get_monotonic_time ()) / 1000;
-      gssize n;
-
-      if (!wait_for (self, fd, POLLIN, (int)MAX (left_ms, 0), error))
-        return 0;
-      n = recv (fd, buffer + size, INF_PROXY_REQUEST_MAX_BYTES - size, 0);
-      if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
+      if (buffer->len >= sizeof part)
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "not a request to a proxy: a head of more than %zu bytes", sizeof part);
+          return 0;
+        }
+      gssize n = recv (fd, part, sizeof part, 0);
+      if (n > 0)
+        g_string_append_len (buffer, part, n);
+      else if (n == 0 || errno != EAGAIN)
         {
           g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the client is gone");
           return 0;
         }
-      size += n > 0 ? (gsize)n : 0;
-      end = inf_proxy_request_find_end (buffer, size);
+      else if (!wait_for (self, fd, POLLIN,
+                          (int)MAX ((deadline_us - g_get_monotonic_time ()) / 1000, 0), error))
+        return 0;
     }
-  if (end == 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "not a request to a proxy: a head of more than %d bytes",
-                 INF_PROXY_REQUEST_MAX_BYTES);
-  *ret_size = size;
   return end;
 }
 
@@ -372,57 +383,78 @@ reset_when_closed (int fd)
   setsockopt (fd, SOL_SOCKET, SO_LINGER, &now, sizeof now);
 }
 
-/* Tells the client why there is no answer of the server it wanted. */
+/* Tells the client why there is no answer of the server it wanted. By Proxy-Status (RFC 9209) it
+ * can tell that from a server's own refusal. */
 static void
-refuse (InfProxy *self, int fd, const GError *error)
+refuse (int fd, const GError *error)
 {
+  g_autofree char *details = g_strdelimit (g_str_to_ascii (error->message, "C"), "\"\\", '\'');
   g_autofree char *answer = g_strdup_printf (
       "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %zu\r\n"
-      "Connection: close\r\nProxy-Status: infinity\r\n\r\n%s\n",
-      status_of (error), strlen (error->message) + 1, error->message);
+      "Connection: close\r\nProxy-Status: infinity; details=\"%s\"\r\n\r\n%s\n",
+      status_of (error), strlen (error->message) + 1, details, error->message);
 
-  if (send (fd, answer, strlen (answer), MSG_NOSIGNAL) >= 0)
-    say_goodbye (self, fd);
+  send (fd, answer, strlen (answer), MSG_NOSIGNAL);
 }
 
 static void
-serve_request (InfProxy *self, int fd)
+leave_server (Connection *connection)
 {
-  static const char connected[] = "HTTP/1.1 200 Connection established\r\n\r\n";
-  g_autofree char *buffer = g_malloc (INF_PROXY_REQUEST_MAX_BYTES);
-  g_auto (InfProxyRequest) request = { .head = NULL };
-  g_autoptr (GError) error = NULL;
-  gsize size = 0;
-  gsize end = read_head (self, fd, buffer, &size, &error);
-  int server_fd = -1;
-
-  if (end > 0 && inf_proxy_request_parse (&request, buffer, end, &error))
-    {
-      server_fd = reach (self, &request, &error);
-      tell_owner (self, &request, error);
-    }
-  if (server_fd < 0)
-    {
-      refuse (self, fd, error);
-      return;
-    }
-  g_string_append_len (request.head, buffer + end, (gssize)(size - end));
-  /* of clients, only those with tunnels keep them for later */
-  gboolean is_whole
-      = inf_relay_run (fd, server_fd, request.head, request.is_tunnel ? connected : "",
-                       self->budget, self->stop_fd, request.is_tunnel ? self->crowd_fd : -1);
-  close (server_fd);
-  if (is_whole)
-    say_goodbye (self, fd);
-  else
-    reset_when_closed (fd);
+  if (connection->host)
+    close (connection->relay.server_fd);
+  g_clear_pointer (&connection->host, g_free);
 }
 
-typedef struct
+/* Gives the relay a socket that leads where @request wants to go. @error is not %NULL. */
+static gboolean
+ensure_server (Connection *connection, const InfProxyRequest *request, GError **error)
 {
-  InfProxy *proxy;
-  int fd;
-} Connection;
+  InfProxy *self = connection->proxy;
+  InfRelay *relay = &connection->relay;
+
+  if (!request->is_tunnel && g_strcmp0 (connection->host, request->host) == 0
+      && connection->port == request->port && !inf_relay_budget_is_used_up (self->budget))
+    return TRUE;
+  leave_server (connection);
+  if (charge_attempt (relay, error) && check_port (self, request, error)
+      && check_name (self, request, error)
+      && (relay->server_fd = reach (self, request, error)) >= 0)
+    {
+      connection->host = g_strdup (request->host);
+      connection->port = request->port;
+    }
+  tell_owner (self, request, *error);
+  return connection->host != NULL;
+}
+
+static InfRelayEnd
+serve_request (Connection *connection)
+{
+  InfRelay *relay = &connection->relay;
+  g_auto (InfProxyRequest) request = { .head = NULL };
+  g_autoptr (GError) error = NULL;
+  gsize end = read_head (connection->proxy, relay->client_fd, relay->to_server, &error);
+
+  if (end == 0 || !inf_proxy_request_parse (&request, relay->to_server->str, end, &error)
+      || !ensure_server (connection, &request, &error))
+    {
+      if (relay->to_server->len > 0) /* else nothing was asked */
+        refuse (relay->client_fd, error);
+      return INF_RELAY_OVER;
+    }
+  if (g_atomic_int_get (&connection->proxy->is_crowded))
+    inf_proxy_request_make_last (&request);
+  g_string_erase (relay->to_server, 0, (gssize)end);
+  g_string_prepend (relay->to_server, request.head->str);
+  if (request.is_tunnel)
+    {
+      g_string_assign (relay->to_client, "HTTP/1.1 200 Connection established\r\n\r\n");
+      return inf_relay_run (relay, INF_HTTP_FRAMING_TUNNEL);
+    }
+  return inf_relay_run (relay, g_str_has_prefix (request.head->str, "HEAD ")
+                                   ? INF_HTTP_FRAMING_ANSWER_TO_HEAD
+                                   : INF_HTTP_FRAMING_ANSWER);
+}
 
 static void
 leave_place (InfProxy *self)
@@ -438,14 +470,27 @@ serve_connection (gpointer data)
 {
   g_autofree Connection *connection = data;
   g_autoptr (InfProxy) self = connection->proxy;
+  InfRelay *relay = &connection->relay;
+  g_autoptr (GString) to_server = relay->to_server = g_string_new (NULL);
+  g_autoptr (GString) to_client = relay->to_client = g_string_new (NULL);
+  const int one = 1;
+  InfRelayEnd end;
 
-  serve_request (self, connection->fd);
-  close (connection->fd);
+  setsockopt (relay->client_fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  do
+    end = serve_request (connection);
+  while (end == INF_RELAY_REUSABLE && inf_relay_await_request (relay));
+  leave_server (connection);
+  if (end == INF_RELAY_BROKEN)
+    reset_when_closed (relay->client_fd);
+  else
+    say_goodbye (self, relay->client_fd);
+  close (relay->client_fd);
   leave_place (self);
   return NULL;
 }
 
-/* Waits until one more connection may be there. Clients keep tunnels that they may need again:
+/* Waits until one more connection may be there. Clients keep connections that they may need again:
  * those make room.
  *
  * Returns: FALSE when it is to stop */
@@ -459,8 +504,10 @@ take_place (InfProxy *self)
   g_mutex_lock (&self->mutex);
   is_crowded
       = self->n_connections >= MAX_CONNECTIONS && write (self->crowd_fd, &one, sizeof one) > 0;
+  g_atomic_int_set (&self->is_crowded, is_crowded);
   while (self->n_connections >= MAX_CONNECTIONS && !self->is_stopped)
     g_cond_wait (&self->has_room, &self->mutex);
+  g_atomic_int_set (&self->is_crowded, FALSE);
   self->n_connections++;
   is_stopped = self->is_stopped;
   g_mutex_unlock (&self->mutex);
@@ -474,6 +521,8 @@ accept_all (gpointer data)
 {
   g_autoptr (InfProxy) self = data;
 
+  /* Its threads inherit this: they wake for every packet, and should interrupt nobody for that. */
+  sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
   while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && take_place (self))
     {
       int fd = accept4 (self->listening_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -490,7 +539,13 @@ accept_all (gpointer data)
           continue;
         }
       connection = g_new (Connection, 1);
-      *connection = (Connection){ proxy_ref (self), fd };
+      *connection = (Connection){
+        .proxy = proxy_ref (self),
+        .relay = { .client_fd = fd,
+                   .stop_fd = self->stop_fd,
+                   .crowd_fd = self->crowd_fd,
+                   .budget = self->budget },
+      };
       thread = g_thread_try_new ("internet", serve_connection, connection, NULL);
       if (thread)
         g_thread_unref (thread);

@@ -1,11 +1,16 @@
 #include "grid/internet/inf-relay.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
-#include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
-#define BUFFER_BYTES 65536
+#define BUFFER_BYTES 32768
+#define SPLICE_BYTES (512 * 1024)
+/* Under a limit, a turn is this part of a second: of many connections none is silent for long. */
+#define TURNS_A_SECOND 64
+#define MIN_TURN_BYTES 1024
 #define IDLE_TIMEOUT_MS (10 * 60 * 1000)
 /* A client that sends no more has most likely closed its socket; it may also wait for the rest. */
 #define HALF_CLOSED_TIMEOUT_MS 10000
@@ -87,137 +92,238 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
   return wait_us;
 }
 
-/* One direction. What was read is written before more is read, so that who is slow slows down who
- * is fast. */
-typedef struct
+/**
+ * inf_relay_charge:
+ * @relay: a relay
+ * @size_bytes: what is to be taken from its budget
+ *
+ * Waits until as much may pass.
+ *
+ * Returns: FALSE when it never may, or the relay is to end
+ */
+gboolean
+inf_relay_charge (const InfRelay *relay, gsize size_bytes)
 {
-  int from;
-  int to;
-  GString *data;
-  gsize written;
-  gint64 read_us;    /* when anything was read last */
-  gboolean is_ended; /* nothing more will be read */
-} Pipe;
-
-static gboolean
-has_data (const Pipe *pipe)
-{
-  return pipe->written < pipe->data->len;
-}
-
-/* Waits until as much may pass.
- * Returns: whether the relay goes on */
-static gboolean
-take_and_wait (InfRelayBudget *budget, gsize size_bytes, int stop_fd)
-{
-  gint64 wait_us = inf_relay_budget_take (budget, size_bytes, g_get_monotonic_time ());
-  struct pollfd stop = { stop_fd, POLLIN, 0 };
+  gint64 wait_us = inf_relay_budget_take (relay->budget, size_bytes, g_get_monotonic_time ());
+  struct pollfd stop = { relay->stop_fd, POLLIN, 0 };
 
   if (wait_us < 1000)
     return wait_us >= 0;
   return poll (&stop, 1, (int)MIN (wait_us / 1000, G_MAXINT)) <= 0;
 }
 
-/* Returns: whether the relay goes on */
-static gboolean
-read_some (Pipe *pipe, InfRelayBudget *budget, int stop_fd)
+/* One direction. What was read is written before more is read, so that who is slow slows down who
+ * is fast. Long stretches that need not be looked at stay in the kernel, in a pipe. */
+typedef struct
 {
-  gssize n;
+  int from;
+  int to;
+  InfHttpFraming framing;
+  GString *data;
+  gsize due_bytes; /* of the data, what belongs to this message */
+  gboolean has_pipe;
+  int pipe_fds[2];
+  gsize piped_bytes;
+  gint64 read_us;    /* when anything was read last */
+  gboolean is_ended; /* nothing more will be read */
+} Flow;
 
-  g_string_set_size (pipe->data, BUFFER_BYTES);
-  n = recv (pipe->from, pipe->data->str, BUFFER_BYTES, 0);
-  g_string_set_size (pipe->data, (gsize)MAX (n, 0));
-  pipe->written = 0;
-  if (n < 0)
-    return errno == EAGAIN || errno == EINTR;
-  pipe->is_ended = n == 0;
-  pipe->read_us = g_get_monotonic_time ();
-  return take_and_wait (budget, (gsize)n, stop_fd);
+static void
+flow_clear (Flow *flow)
+{
+  if (!flow->has_pipe)
+    return;
+  close (flow->pipe_fds[0]);
+  close (flow->pipe_fds[1]);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Flow, flow_clear)
+
+static gboolean
+wants_to_write (const Flow *flow)
+{
+  return flow->due_bytes > 0 || flow->piped_bytes > 0;
+}
+
+/* Also behind the end of a request, to notice a client that leaves. */
+static gboolean
+wants_to_read (const Flow *flow)
+{
+  return !flow->is_ended && flow->data->len == 0 && flow->piped_bytes == 0;
 }
 
 static gboolean
-write_some (Pipe *pipe)
+is_delivered (const Flow *flow)
 {
-  gssize n = send (pipe->to, pipe->data->str + pipe->written, pipe->data->len - pipe->written,
-                   MSG_NOSIGNAL);
+  return flow->framing.state == INF_HTTP_FRAMING_DONE && !wants_to_write (flow);
+}
 
-  if (n < 0)
-    return errno == EAGAIN || errno == EINTR;
-  pipe->written += (gsize)n;
-  return TRUE;
+/* This and the next three return whether the relay goes on. */
+static gboolean
+admit_data (const InfRelay *relay, Flow *flow)
+{
+  flow->due_bytes = inf_http_framing_feed (&flow->framing, flow->data->str, flow->data->len);
+  return flow->framing.state != INF_HTTP_FRAMING_BROKEN
+         && inf_relay_charge (relay, flow->due_bytes);
 }
 
 static gboolean
-move (Pipe *pipe, gboolean can_read, gboolean can_write, InfRelayBudget *budget, int stop_fd)
+read_some (const InfRelay *relay, Flow *flow)
 {
-  gboolean had_ended = pipe->is_ended;
+  guint64 rate_bytes_s = relay->budget->rate_bytes_s;
+  gsize turn_bytes = rate_bytes_s
+                         ? CLAMP (rate_bytes_s / TURNS_A_SECOND, MIN_TURN_BYTES, SPLICE_BYTES)
+                         : SPLICE_BYTES;
+  guint64 opaque_bytes = inf_http_framing_get_opaque_bytes (&flow->framing);
+  gboolean splices = flow->has_pipe && opaque_bytes >= BUFFER_BYTES;
+  gssize n = 0;
 
-  if (can_read && !pipe->is_ended && !has_data (pipe) && !read_some (pipe, budget, stop_fd))
+  if (splices)
+    n = splice (flow->from, NULL, flow->pipe_fds[1], NULL, MIN (opaque_bytes, turn_bytes),
+                SPLICE_F_NONBLOCK);
+  /* splice() never gets past TCP's urgent data, so recv() has the last word */
+  if (n == 0 || (n < 0 && errno == EAGAIN))
+    {
+      splices = FALSE;
+      g_string_set_size (flow->data, MIN (turn_bytes, BUFFER_BYTES));
+      n = recv (flow->from, flow->data->str, flow->data->len, 0);
+      g_string_truncate (flow->data, (gsize)MAX (n, 0));
+    }
+  if (n < 0)
+    return errno == EAGAIN || errno == EINTR;
+  flow->read_us = g_get_monotonic_time ();
+  if (n == 0)
+    {
+      flow->is_ended = TRUE;
+      shutdown (flow->to, SHUT_WR);
+      return TRUE;
+    }
+  if (n == BUFFER_BYTES && !flow->has_pipe)
+    flow->has_pipe = pipe2 (flow->pipe_fds, O_CLOEXEC | O_NONBLOCK) == 0;
+  if (!splices)
+    return admit_data (relay, flow);
+  flow->piped_bytes = (gsize)n;
+  inf_http_framing_skip (&flow->framing, flow->piped_bytes);
+  return inf_relay_charge (relay, flow->piped_bytes);
+}
+
+static gboolean
+write_some (Flow *flow)
+{
+  gssize n = 0;
+
+  if (flow->piped_bytes > 0)
+    {
+      n = splice (flow->pipe_fds[0], NULL, flow->to, NULL, flow->piped_bytes, SPLICE_F_NONBLOCK);
+      flow->piped_bytes -= (gsize)MAX (n, 0);
+    }
+  else if (flow->due_bytes > 0)
+    {
+      n = send (flow->to, flow->data->str, flow->due_bytes, MSG_NOSIGNAL);
+      flow->due_bytes -= (gsize)MAX (n, 0);
+      g_string_erase (flow->data, 0, MAX (n, 0));
+    }
+  return n >= 0 || errno == EAGAIN || errno == EINTR;
+}
+
+static gboolean
+pass_on (const InfRelay *relay, Flow *flow, const struct pollfd *from)
+{
+  if ((from->revents & ~POLLOUT) && wants_to_read (flow) && !read_some (relay, flow))
     return FALSE;
-  if ((can_write || can_read) && has_data (pipe) && !write_some (pipe))
-    return FALSE;
-  if (pipe->is_ended && !had_ended)
-    shutdown (pipe->to, SHUT_WR);
-  return TRUE;
+  return write_some (flow);
+}
+
+static struct pollfd
+watch_socket (const Flow *reading, const Flow *writing)
+{
+  short events = (wants_to_read (reading) ? POLLIN : 0) | (wants_to_write (writing) ? POLLOUT : 0);
+
+  return (struct pollfd){ events ? reading->from : -1, events, 0 };
+}
+
+enum
+{
+  CLIENT,
+  SERVER,
+  STOP,
+  CROWD,
+  N_WATCHED
+};
+
+/* Waits for the client and the server in @fds; where the connection may be one that is only kept
+ * for later, after a rest also for a crowd.
+ *
+ * Returns: whether the relay goes on */
+static gboolean
+await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int timeout_ms)
+{
+  int n = 0;
+
+  fds[STOP] = (struct pollfd){ relay->stop_fd, POLLIN, 0 };
+  fds[CROWD] = (struct pollfd){ is_idle ? relay->crowd_fd : -1, POLLIN, 0 };
+  if (is_idle)
+    n = TEMP_FAILURE_RETRY (poll (fds, CROWD, REST_MS));
+  if (n == 0)
+    n = TEMP_FAILURE_RETRY (poll (fds, N_WATCHED, timeout_ms));
+  return n > 0 && !fds[STOP].revents && !fds[CROWD].revents;
 }
 
 /**
  * inf_relay_run:
- * @client_fd: a connected, non-blocking socket
- * @server_fd: another
- * @to_server: what the server gets first
- * @to_client: what the client gets first; doesn't count
- * @budget: what may pass
- * @stop_fd: readable when it is to end
- * @crowd_fd: readable while others wait for a place: ends a relay in which nothing has happened
- * since an answer; -1: none does
+ * @relay: a relay, in a process that ignores SIGPIPE
+ * @answer_kind: what the server sends; unless it is a tunnel, the client sends one request
  *
  * Passes bytes on in both directions until the server has sent its last, one of them is broken, or
- * nothing has happened for ten minutes. Both sockets stay open.
+ * nothing has happened for ten minutes. A tunnel in which nothing has happened since an answer also
+ * ends for a crowd. Both sockets stay open.
+ */
+InfRelayEnd
+inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind)
+{
+  gboolean is_tunnel = answer_kind == INF_HTTP_FRAMING_TUNNEL;
+  g_auto (Flow) up = { .from = relay->client_fd, .to = relay->server_fd, .data = relay->to_server };
+  g_auto (Flow) down = { .from = relay->server_fd,
+                         .to = relay->client_fd,
+                         .data = relay->to_client,
+                         .due_bytes = relay->to_client->len };
+
+  inf_http_framing_init (&up.framing, is_tunnel ? answer_kind : INF_HTTP_FRAMING_REQUEST);
+  inf_http_framing_init (&down.framing, answer_kind);
+  if (!admit_data (relay, &up) || !write_some (&up))
+    return INF_RELAY_BROKEN;
+  while (!down.is_ended && !is_delivered (&down))
+    {
+      struct pollfd fds[N_WATCHED] = { watch_socket (&up, &down), watch_socket (&down, &up) };
+      gboolean is_idle
+          = is_tunnel && wants_to_read (&up) && wants_to_read (&down) && down.read_us >= up.read_us;
+
+      if (!await_sockets (relay, fds, is_idle,
+                          up.is_ended ? HALF_CLOSED_TIMEOUT_MS : IDLE_TIMEOUT_MS))
+        return fds[CROWD].revents ? INF_RELAY_OVER : INF_RELAY_BROKEN;
+      if (!pass_on (relay, &up, &fds[CLIENT]) || !pass_on (relay, &down, &fds[SERVER]))
+        return INF_RELAY_BROKEN;
+    }
+  /* what a server sends beyond its answer must not be taken for that of the next server */
+  return is_delivered (&up) && wants_to_read (&down) && !up.framing.is_last && !down.framing.is_last
+             ? INF_RELAY_REUSABLE
+             : INF_RELAY_OVER;
+}
+
+/**
+ * inf_relay_await_request:
+ * @relay: one that is reusable
  *
- * Returns: whether the client has got all that the server wanted to send
+ * When the server closes its connection, the client's ends too: clients know what to do about that.
+ *
+ * Returns: whether there is something to be read from the client
  */
 gboolean
-inf_relay_run (int client_fd, int server_fd, const GString *to_server, const char *to_client,
-               InfRelayBudget *budget, int stop_fd, int crowd_fd)
+inf_relay_await_request (const InfRelay *relay)
 {
-  Pipe up = { .from = client_fd,
-              .to = server_fd,
-              .data = g_string_new_len (to_server->str, (gssize)to_server->len) };
-  Pipe down = { .from = server_fd, .to = client_fd, .data = g_string_new (to_client) };
-  gboolean goes_on = take_and_wait (budget, to_server->len, stop_fd);
-  gboolean has_rested = FALSE, is_crowded = FALSE;
+  struct pollfd fds[N_WATCHED]
+      = { { relay->client_fd, POLLIN, 0 }, { relay->server_fd, POLLIN, 0 } };
 
-  while (goes_on && !down.is_ended)
-    {
-      short client = (short)((up.is_ended || has_data (&up) ? 0 : POLLIN)
-                             | (has_data (&down) ? POLLOUT : 0)),
-            server = (short)((down.is_ended || has_data (&down) ? 0 : POLLIN)
-                             | (has_data (&up) ? POLLOUT : 0));
-      struct pollfd fds[] = { { client ? client_fd : -1, client, 0 },
-                              { server ? server_fd : -1, server, 0 },
-                              { stop_fd, POLLIN, 0 },
-                              { has_rested ? crowd_fd : -1, POLLIN, 0 } };
-      gboolean may_rest = crowd_fd >= 0 && !has_rested && !up.is_ended && !has_data (&up)
-                          && !has_data (&down) && down.read_us >= up.read_us;
-      int n = poll (fds, G_N_ELEMENTS (fds),
-                    may_rest      ? REST_MS
-                    : up.is_ended ? HALF_CLOSED_TIMEOUT_MS
-                                  : IDLE_TIMEOUT_MS);
-
-      if (n < 0 && errno == EINTR)
-        continue;
-      has_rested = n == 0 && may_rest;
-      if (has_rested)
-        continue;
-      is_crowded = n > 0 && fds[3].revents;
-      goes_on = n > 0 && !fds[2].revents && !is_crowded
-                && move (&up, (fds[0].revents & ~POLLOUT) != 0, (fds[1].revents & ~POLLIN) != 0,
-                         budget, stop_fd)
-                && move (&down, (fds[1].revents & ~POLLOUT) != 0, (fds[0].revents & ~POLLIN) != 0,
-                         budget, stop_fd);
-    }
-  g_string_free (up.data, TRUE);
-  g_string_free (down.data, TRUE);
-  return down.is_ended || is_crowded;
+  return relay->to_server->len > 0
+         || (await_sockets (relay, fds, TRUE, IDLE_TIMEOUT_MS) && !fds[SERVER].revents);
 }

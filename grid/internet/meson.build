@@ -1,4 +1,5 @@
 grid_internet_lib = static_library('inf-grid-internet',
+  'inf-http-framing.c',
   'inf-outside-address.c',
   'inf-proxy-request.c',
   'inf-proxy.c',

@@ -35,14 +35,13 @@ test_what_the_server_gets (void)
       "Proxy-Connection: keep-alive\r\nConnection: keep-alive\r\nproxy-authorization: secret\r\n"
       "Upgrade: h2c\r\nContent-Length: 3\r\n\r\n",
       "example.org", 80,
-      "GET /a?b HTTP/1.1\r\nHost: example.org\r\nUser-Agent: x\r\nContent-Length: 3\r\n"
-      "Connection: close\r\n\r\n");
+      "GET /a?b HTTP/1.1\r\nHost: example.org\r\nUser-Agent: x\r\nContent-Length: 3\r\n\r\n");
   expect ("HEAD http://example.org:8080 HTTP/1.0\r\n\r\n", "example.org", 8080,
           "HEAD / HTTP/1.0\r\nHost: example.org:8080\r\nConnection: close\r\n\r\n");
-  expect ("GET http://example.org.?q HTTP/1.1\r\n\r\n", "example.org", 80,
+  expect ("GET http://example.org.?q HTTP/1.1\r\nconnection: Close\r\n\r\n", "example.org", 80,
           "GET /?q HTTP/1.1\r\nHost: example.org\r\nConnection: close\r\n\r\n");
   expect ("GET http://[2001:DB8::1]:81/ HTTP/1.1\r\n\r\n", "2001:db8::1", 81,
-          "GET / HTTP/1.1\r\nHost: [2001:db8::1]:81\r\nConnection: close\r\n\r\n");
+          "GET / HTTP/1.1\r\nHost: [2001:db8::1]:81\r\n\r\n");
 }
 
 static void
@@ -75,6 +74,7 @@ test_refuses_what_is_unclear (void)
     "GET http://example.org/ a HTTP/1.1\r\n\r\n",
     "GET  http://example.org/ HTTP/1.1\r\n\r\n",
     "G\xc3\x84T http://example.org/ HTTP/1.1\r\n\r\n",
+    "PUT http://a.org/ HTTP/1.1\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
     "CONNECT example.org HTTP/1.1\r\n\r\n",
     "CONNECT http://example.org:443 HTTP/1.1\r\n\r\n",
     "GET http://example.org/ HTTP/1.1\r\nA: b\r\n c\r\n\r\n",

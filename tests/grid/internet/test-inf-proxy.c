@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -11,7 +12,8 @@
 
 #define TIMEOUT_S 20
 #define CROWD 300
-#define PLACES 128 /* MAX_CONNECTIONS of the proxy */
+#define PLACES 128         /* MAX_CONNECTIONS of the proxy */
+#define ATTEMPT_BYTES 1024 /* as the proxy has it */
 
 typedef struct
 {
@@ -171,8 +173,8 @@ static void
 test_passes_on (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "*");
-  g_autofree char *expected = g_strdup_printf (
-      "GET /a HTTP/1.1\r\nHost: localhost:%u\r\nConnection: close\r\n\r\n", fixture->server.port);
+  g_autofree char *expected
+      = g_strdup_printf ("GET /a HTTP/1.1\r\nHost: localhost:%u\r\n\r\n", fixture->server.port);
   g_autofree char *name = g_strdup_printf ("[internet] localhost:%u\n", fixture->server.port);
 
   for (guint i = 0; i < 3; i++)
@@ -273,7 +275,7 @@ test_a_volume (Fixture *fixture, gconstpointer data)
 static void
 test_requests_count (Fixture *fixture, gconstpointer data)
 {
-  fixture->policy.volume_bytes = 50;
+  fixture->policy.volume_bytes = ATTEMPT_BYTES + 50;
   start (fixture, "*");
   g_autofree char *answer = get (fixture, "localhost", "/a-long-path-with-much-in-it");
   g_autofree char *then = get (fixture, "localhost", "/");
@@ -335,6 +337,151 @@ test_a_crowd (Fixture *fixture, gconstpointer data)
     }
 }
 
+/* Asking for a name and knocking at a port are traffic too. */
+static void
+test_attempts_count (Fixture *fixture, gconstpointer data)
+{
+  fixture->policy.volume_bytes = ATTEMPT_BYTES;
+  start (fixture, "*");
+  expect_refused (fixture, "127.0.0.1", "is no address of the internet");
+  expect_refused (fixture, "127.0.0.1", "as much as this machine's owner allows");
+}
+
+#define ANSWER "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
+
+/* Both ends of a connection through the proxy, for the test to play. */
+typedef struct
+{
+  int client;
+  int server;
+  char *asked; /* the beginning of a request, as the client sends it */
+  char *heard; /* and as the server gets it */
+} Ends;
+
+static void
+ends_clear (Ends *ends)
+{
+  close (ends->client);
+  close (ends->server);
+  g_free (ends->asked);
+  g_free (ends->heard);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Ends, ends_clear)
+
+static void
+say (int fd, const char *text)
+{
+  g_assert_cmpint (write (fd, text, strlen (text)), ==, strlen (text));
+}
+
+static void
+hear (int fd, const char *text)
+{
+  g_autofree char *got = g_malloc0 (strlen (text) + 1);
+
+  g_assert_cmpint (recv (fd, got, strlen (text), MSG_WAITALL), ==, strlen (text));
+  g_assert_cmpstr (got, ==, text);
+}
+
+static void
+hear_the_end (int fd)
+{
+  char byte;
+
+  g_assert_cmpint (recv (fd, &byte, 1, 0), ==, 0);
+}
+
+/* @client has asked a new server, which takes no second connection and has not answered yet. */
+static Ends
+ask_new_server (int client)
+{
+  const struct timeval timeout = { .tv_sec = TIMEOUT_S };
+  guint port;
+  int listening_fd = listen_here (&port);
+  Ends ends = { .client = client,
+                .asked = g_strdup_printf ("PUT http://localhost:%u/ HTTP/1.1\r\n", port),
+                .heard = g_strdup_printf ("PUT / HTTP/1.1\r\nHost: localhost:%u\r\n", port) };
+
+  setsockopt (listening_fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  say (client, ends.asked);
+  say (client, "\r\n");
+  ends.server = accept (listening_fd, NULL, NULL);
+  close (listening_fd);
+  hear (ends.server, ends.heard);
+  hear (ends.server, "\r\n");
+  return ends;
+}
+
+static void
+pass_answer (const Ends *ends)
+{
+  say (ends->server, ANSWER);
+  hear (ends->client, ANSWER);
+}
+
+static void
+test_keeps_connections (Fixture *fixture, gconstpointer data)
+{
+  static const char rest[] = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n";
+
+  start (fixture, "*");
+  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
+  pass_answer (&ends);
+  say (ends.client, ends.asked);
+  say (ends.client, rest);
+  hear (ends.server, ends.heard);
+  hear (ends.server, rest);
+  pass_answer (&ends);
+
+  g_auto (Ends) other = ask_new_server (dup (ends.client));
+  hear_the_end (ends.server);
+  pass_answer (&other);
+  shutdown (other.server, SHUT_WR);
+  hear_the_end (other.client);
+}
+
+/* What follows a request is looked at as the first one was, and does not just reach the server. */
+static void
+test_checks_every_request (Fixture *fixture, gconstpointer data)
+{
+  start (fixture, "*");
+  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
+  g_autoptr (GString) second = g_string_new (ends.asked);
+  g_string_replace (second, "localhost", "other.test", 1);
+  say (ends.client, g_string_append (second, "\r\n")->str);
+  pass_answer (&ends);
+  hear (ends.client, "HTTP/1.1 403 ");
+  hear_the_end (ends.server);
+}
+
+static void
+test_one_answer_a_request (Fixture *fixture, gconstpointer data)
+{
+  start (fixture, "*");
+  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
+  say (ends.server, ANSWER ANSWER);
+  hear (ends.client, ANSWER);
+  hear_the_end (ends.client);
+}
+
+static void
+test_kept_connections_make_room (Fixture *fixture, gconstpointer data)
+{
+  Ends ends[PLACES];
+
+  start (fixture, "*");
+  for (guint i = 0; i < PLACES; i++)
+    {
+      ends[i] = ask_new_server (connect_here (fixture->port));
+      pass_answer (&ends[i]);
+    }
+  g_autofree char *answer = get (fixture, "localhost", "/");
+  g_assert_true (g_str_has_prefix (answer, "GET / HTTP/1.1"));
+  for (guint i = 0; i < PLACES; i++)
+    ends_clear (&ends[i]);
+}
+
 /* Those who say nothing too. */
 static void
 test_stops (Fixture *fixture, gconstpointer data)
@@ -355,6 +502,7 @@ test_stops (Fixture *fixture, gconstpointer data)
 int
 main (int argc, char **argv)
 {
+  signal (SIGPIPE, SIG_IGN);
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, func) g_test_add ("/proxy/" name, Fixture, NULL, set_up, func, tear_down)
   ADD ("passes-on", test_passes_on);
@@ -366,6 +514,11 @@ main (int argc, char **argv)
   ADD ("requests-count", test_requests_count);
   ADD ("a-part-is-no-whole", test_a_part_is_no_whole);
   ADD ("kept-tunnels-make-room", test_kept_tunnels_make_room);
+  ADD ("attempts-count", test_attempts_count);
+  ADD ("keeps-connections", test_keeps_connections);
+  ADD ("checks-every-request", test_checks_every_request);
+  ADD ("one-answer-a-request", test_one_answer_a_request);
+  ADD ("kept-connections-make-room", test_kept_connections_make_room);
   ADD ("a-crowd", test_a_crowd);
   ADD ("stops", test_stops);
   return g_test_run ();

@@ -60,10 +60,12 @@ run_line (gpointer data)
 {
   Line *line = data;
   InfRelayBudget *budget = inf_relay_budget_new (0, 0);
-  g_autoptr (GString) first = g_string_new ("to the server ");
+  g_autoptr (GString) to_server = g_string_new ("to the server ");
+  g_autoptr (GString) to_client = g_string_new ("to the client ");
+  const InfRelay relay = { line->inner_client, line->inner_server, line->stop, line->crowd, budget,
+                           to_server,          to_client };
 
-  line->is_whole = inf_relay_run (line->inner_client, line->inner_server, first, "to the client ",
-                                  budget, line->stop, line->crowd);
+  line->is_whole = inf_relay_run (&relay, INF_HTTP_FRAMING_TUNNEL) == INF_RELAY_OVER;
   close (line->inner_client);
   close (line->inner_server);
   inf_relay_budget_free (budget);
