@@ -222,10 +222,9 @@ take_task_arguments (const char *program, GVariant *task, char **arguments, GPtr
       gboolean is_option = *word == '-' && before != OPTION_VALUE && before != OPTION_FILE;
       OptionKind kind = is_option ? find_option (task, option) : OPTION_ALONE;
       gboolean is_file = is_option ? value && kind == OPTION_FILE
-                                   : before == OPTION_FILE
-                                         || (takes_bare && before != OPTION_VALUE
-                                             && (before == OPTION_ALONE
-                                                 || g_file_test (word, G_FILE_TEST_IS_REGULAR)));
+                                   : before == OPTION_FILE || (before == OPTION_ALONE && takes_bare)
+                                         || (before == OPTION_UNKNOWN
+                                             && g_file_test (word, G_FILE_TEST_IS_REGULAR));
 
       if (is_option && kind == OPTION_UNKNOWN && !refuse_misplaced (program, option, error))
         return FALSE;
