@@ -359,6 +359,8 @@ append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *reques
     }
   else if (request->hosts && request->hosts[0])
     g_string_append (text, "; “infinity peers” lists the hosts");
+  else if (request->internet)
+    g_string_append (text, "; a host's owner lets jobs out with: infinity host set --internet=yes");
   else
     g_string_append (text, "; start hosting on more machines: infinity host start");
 }
