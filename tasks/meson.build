@@ -21,6 +21,7 @@ tasks_pure_dep = declare_dependency(link_with: tasks_pure_lib,
 
 tasks_fetch_lib = static_library('inf-tasks-fetch',
   'fetch/inf-body-spool.c',
+  'fetch/inf-curl-events.c',
   'fetch/inf-fetch-line.c',
   'fetch/inf-fetch-list.c',
   'fetch/inf-fetch-options.c',

@@ -2,6 +2,7 @@
 
 #include "config.h"
 #include "tasks/fetch/inf-body-spool.h"
+#include "tasks/fetch/inf-curl-events.h"
 #include "tasks/fetch/inf-fetch-list.h"
 #include "tasks/fetch/inf-http-head.h"
 #include "tasks/inf-json-text.h"
@@ -88,6 +89,7 @@ struct InfFetcher
   const char *host;
   FILE *lines;
   CURLM *multi;
+  InfCurlEvents *events;
   EVP_MD *sha256;
   InfWarc warc;
   InfTaskError error; /* a file's: nothing can go on then */
@@ -493,10 +495,11 @@ try_later (InfFetcher *self, Transfer *transfer, CURLcode code)
 {
   Fetch *fetch = transfer->fetch;
   curl_off_t wait_s = 0;
-  long status = 0;
+  long status = 0, tunnel_status = 0;
 
   curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-  if (transfer->problem[0] || fetch->n_retries >= self->options->retries
+  curl_easy_getinfo (transfer->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+  if (transfer->problem[0] || tunnel_status == 403 || fetch->n_retries >= self->options->retries
       || !may_pass (code, status))
     return false;
   if (code == CURLE_OK)
@@ -525,7 +528,8 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   curl_multi_remove_handle (self->multi, transfer->easy);
   if (self->error.status != INF_TASK_OK || try_later (self, transfer, code))
     return;
-  if (transfer->problem[0])
+  if (transfer->problem[0]
+      || inf_http_head_find_refusal (&transfer->head, transfer->problem, sizeof transfer->problem))
     problem = transfer->problem;
   else if (code != CURLE_OK && !(fetch->robots && code == CURLE_WRITE_ERROR))
     problem = transfer->curl_error[0] ? transfer->curl_error : curl_easy_strerror (code);
@@ -637,7 +641,7 @@ bool
 inf_fetcher_step (InfFetcher *self, InfTaskError *error)
 {
   CURLMsg *message;
-  int n_running, n_messages;
+  int n_messages;
 
   wake_sleepers (self);
   while (self->free_transfers && self->ready.first)
@@ -647,7 +651,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
       if (consult_robots (self, fetch))
         begin_transfer (self, fetch);
     }
-  curl_multi_perform (self->multi, &n_running);
+  inf_curl_events_dispatch (self->events);
   while ((message = curl_multi_info_read (self->multi, &n_messages)))
     if (message->msg == CURLMSG_DONE)
       {
@@ -676,7 +680,7 @@ inf_fetcher_wait (InfFetcher *self, int max_ms)
 
       max_ms = left_ms < 0 ? 0 : left_ms < max_ms ? (int)left_ms : max_ms;
     }
-  curl_multi_poll (self->multi, NULL, 0, max_ms, NULL);
+  inf_curl_events_wait (self->events, max_ms);
 }
 
 /* @url is fetched as soon as there is a place. */
@@ -738,7 +742,6 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_MAXREDIRS, 5L);
-  curl_easy_setopt (easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt (easy, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt (easy, CURLOPT_CONNECTTIMEOUT, (long)self->options->timeout_s);
   curl_easy_setopt (easy, CURLOPT_LOW_SPEED_LIMIT, MIN_SPEED_BYTES_S);
@@ -774,6 +777,10 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, con
                         .warc.fd = -1 };
   if (!self->multi || !self->sha256)
     abort ();
+  /* By itself libcurl counts the transfers of the moment, and closes connections when many end at
+   * once. */
+  curl_multi_setopt (self->multi, CURLMOPT_MAXCONNECTS, 2 * (long)options->concurrency);
+  self->events = inf_curl_events_new (self->multi);
   self->to_archive_end = &self->to_archive;
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
   for (uint64_t i = 0; i < options->concurrency; i++)
@@ -816,6 +823,7 @@ inf_fetcher_free (InfFetcher *self)
   inf_warc_close (&self->warc);
   EVP_MD_free (self->sha256);
   curl_multi_cleanup (self->multi);
+  inf_curl_events_free (self->events);
   curl_global_cleanup ();
   free (self->transfers);
   free (self->finished);

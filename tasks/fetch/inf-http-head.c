@@ -141,6 +141,32 @@ has_header (const InfHttpHead *head, const char *name)
   return false;
 }
 
+/**
+ * inf_http_head_find_refusal:
+ * @ret_why: (out) (array length=capacity): the reason that it gives
+ *
+ * Returns: whether the proxy of a job's host has answered in the place of the server
+ */
+bool
+inf_http_head_find_refusal (const InfHttpHead *head, char *ret_why, size_t capacity)
+{
+  static const char prefix[] = "infinity; details=\"";
+  size_t at = skip_status_line (head);
+  Header header;
+
+  while (next_header (head, &at, &header))
+    {
+      int length = (int)(header.end - header.value) - (int)strlen (prefix) - 1;
+
+      if (length <= 0 || !is_named (&header, "proxy-status")
+          || memcmp (header.value, prefix, strlen (prefix)) != 0)
+        continue;
+      snprintf (ret_why, capacity, "the proxy says: %.*s", length, header.value + strlen (prefix));
+      return true;
+    }
+  return false;
+}
+
 /* The head as it stands before a body that was unpacked: headers that no longer hold for that are
  * called X-Crawler-…, as in the archives of Common Crawl. What came by HTTP/2 is written as
  * HTTP/1.1, as readers of archives expect it. */

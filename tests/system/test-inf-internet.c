@@ -6,6 +6,8 @@
  * Every machine has a web server, which only the internet's may be asked. */
 
 #define NOT_ENOUGH 125
+#define ANSWERED "\"status\": 200,"
+#define REFUSED "\"error\": \"the proxy says: it is no address of the internet\""
 
 /* As web-server.py has it */
 #define N_BEFORE_THE_GATE 20
@@ -31,18 +33,16 @@ fetch (const char *urls)
 }
 
 static void
-expect (const char *url, const char *status)
+expect (const char *url, const char *text)
 {
-  g_autofree char *expected = g_strdup_printf ("\"status\": %s,", status);
-
   fetch (url);
-  expect_in_output (expected);
+  expect_in_output (text);
 }
 
 static void
 test_by_who_allows_it (void)
 {
-  expect ("http://example.org/hello", "200");
+  expect ("http://example.org/hello", ANSWERED);
   expect_in_output ("\"ash\"");
   grid_refused (grid, NOT_ENOUGH, "elm: gives jobs no way to the internet", "oak", "run", "--nodes",
                 "2", "taskfetch", "http://example.org/hello", NULL);
@@ -54,14 +54,15 @@ test_never_inside (void)
 {
   static const char urls[] = "http://elm-by-another-name.test/hello http://loopback.test/hello "
                              "http://router.test/hello http://10.99.0.3/hello "
+                             "https://loopback.test/hello "
                              "http://example.org/elsewhere/http://loopback.test/hello";
 
   fetch (urls);
   g_autofree char *output = grid_read (grid, "oak", "out/fetch.jsonl");
   g_auto (GStrv) lines = g_strsplit (g_strchomp (output), "\n", -1);
-  g_assert_cmpuint (g_strv_length (lines), ==, 5);
+  g_assert_cmpuint (g_strv_length (lines), ==, 6);
   for (guint i = 0; lines[i]; i++)
-    if (!strstr (lines[i], "\"status\": 403,"))
+    if (!strstr (lines[i], REFUSED))
       g_error ("not refused: %s", lines[i]);
 }
 
@@ -69,8 +70,8 @@ static void
 test_where_the_owner_allows_it (void)
 {
   grid_must (grid, "ash", "host", "set", "--internet-inside=elm-by-another-name.test", NULL);
-  expect ("http://elm-by-another-name.test/hello", "200");
-  expect ("http://loopback.test/hello", "403");
+  expect ("http://elm-by-another-name.test/hello", ANSWERED);
+  expect ("http://loopback.test/hello", REFUSED);
   grid_must (grid, "ash", "host", "set", "--internet-inside=", NULL);
 }
 
@@ -106,6 +107,9 @@ test_the_owner_sees_whom_it_asks (void)
              "whom the job asks in the log");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_state (grid, "oak", job, "cancelled");
+  g_autofree char *log = NULL;
+  lab_fixture_sh (grid->lab, "ash", "cat $INFINITY_HOME/daemon.log", &log);
+  g_assert_nonnull (strstr (log, "job of oak: [internet] example.org:80"));
 }
 
 /* The proxy neither hides what a server does wrong, nor suffers from it. */
@@ -206,7 +210,7 @@ test_a_host_dies_in_mid_list (void)
   grid_must (grid, "elm", "host", "set", "--internet=yes", NULL);
   grid_must (grid, "oak", "host", "set", "--internet=yes", NULL);
   g_autofree char *job
-      = grid_submit (grid, "oak", "--nodes", "2", "--to", "/tmp/rest", "taskfetch", "--input",
+      = grid_submit (grid, "oak", "--nodes", "2", "--to", "/tmp/rest", "taskfetch", "-i",
                      "/tmp/urls", "--bodies", "--concurrency", "1", "--timeout", "600", NULL);
   grid_poll (are_both_held, NULL, GRID_TIMEOUT_MS, "both ranks are in the middle of the list");
   ask_gate ("open");
