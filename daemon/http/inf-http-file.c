@@ -1,21 +1,22 @@
 #include "daemon/http/inf-http-private.h"
 
-#include <string.h>
-#include <sys/mman.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 #define READ_BYTES (512 * 1024)
-#define MAPPED_BYTES (8 * 1024 * 1024)
+#define DIRECT_BYTES (64 * 1024 * 1024)
 
 /* A file on its way to a client: a thread loads the next part while one is written, so
  * that one of gigabytes takes no more memory than a small one.
  *
- * Without TLS parts are mapped, which saves a copy. Only the kernel reads them then, so a file that
- * shrinks is a failed write and no SIGBUS. */
+ * Without TLS, libsoup writes the head alone, and the thread has the kernel send as much as the
+ * socket takes, which copies nothing. */
 typedef struct
 {
   int fd;
-  gboolean may_map;
+  int socket_fd;    /* without TLS: the thread's own, as libsoup may close the other any time */
   gboolean is_over; /* the client may be gone */
   gboolean is_writing;
   GBytes *next; /* loaded, and not yet handed to libsoup */
@@ -23,14 +24,8 @@ typedef struct
   guint64 left_bytes;
 } Sending;
 
-typedef struct
-{
-  char *start;
-  gsize size_bytes;
-} Mapping;
-
 static void
-sending_free (gpointer data, GClosure *closure)
+sending_free (gpointer data)
 {
   Sending *sending = data;
 
@@ -40,26 +35,70 @@ sending_free (gpointer data, GClosure *closure)
 }
 
 static void
-mapping_free (gpointer data)
+send_directly (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  g_autofree Mapping *mapping = data;
+  const Sending *sending = task_data;
+  off_t offset = (off_t)sending->offset;
+  gssize n = sendfile (sending->socket_fd, sending->fd, &offset,
+                       MIN (sending->left_bytes, DIRECT_BYTES));
+  gboolean is_full = n < 0 && (errno == EAGAIN || errno == EINTR);
 
-  munmap (mapping->start, mapping->size_bytes);
+  close (sending->socket_fd);
+  /* 0 of sendfile() is a file that has shrunk */
+  g_task_return_int (task, n > 0 ? n : is_full ? 0 : -1);
 }
 
-static GBytes *
-map_part (const Sending *sending)
-{
-  gsize before_bytes = sending->offset % (gsize)sysconf (_SC_PAGESIZE);
-  gsize size_bytes = MIN (sending->left_bytes, MAPPED_BYTES);
-  Mapping mapping = { .size_bytes = before_bytes + size_bytes };
+static void await_room (SoupServerMessage *message);
 
-  mapping.start = mmap (NULL, mapping.size_bytes, PROT_READ, MAP_SHARED | MAP_POPULATE, sending->fd,
-                        (off_t)(sending->offset - before_bytes));
-  if (mapping.start == MAP_FAILED)
-    return NULL;
-  return g_bytes_new_with_free_func (mapping.start + before_bytes, size_bytes, mapping_free,
-                                     g_memdup2 (&mapping, sizeof mapping));
+static void
+on_sent_directly (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (SoupServerMessage) message = user_data;
+  Sending *sending = g_task_get_task_data (G_TASK (result));
+  GSocket *socket = soup_server_message_get_socket (message);
+  gssize n = g_task_propagate_int (G_TASK (result), NULL);
+
+  if (!socket)
+    return;
+  if (n > 0)
+    {
+      sending->offset += (guint64)n;
+      sending->left_bytes -= (guint64)n;
+      g_signal_emit_by_name (message, "wrote-body-data", (guint)n);
+    }
+  if (n >= 0 && sending->left_bytes > 0)
+    {
+      await_room (message);
+      return;
+    }
+  if (n < 0)
+    inf_http_connections_cut (socket);
+  soup_message_body_complete (soup_server_message_get_response_body (message));
+  soup_server_message_unpause (message);
+}
+
+static gboolean
+on_room (GSocket *socket, GIOCondition condition, gpointer message)
+{
+  Sending *sending = g_object_get_data (message, "sending");
+
+  if (g_socket_is_closed (socket))
+    return G_SOURCE_REMOVE;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_sent_directly, g_object_ref (message));
+  sending->socket_fd = fcntl (g_socket_get_fd (socket), F_DUPFD_CLOEXEC, 0);
+  g_task_set_task_data (task, sending, NULL);
+  g_task_run_in_thread (task, send_directly);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+await_room (SoupServerMessage *message)
+{
+  g_autoptr (GSource) source
+      = g_socket_create_source (soup_server_message_get_socket (message), G_IO_OUT, NULL);
+
+  g_source_set_callback (source, G_SOURCE_FUNC (on_room), g_object_ref (message), g_object_unref);
+  g_source_attach (source, g_main_context_get_thread_default ());
 }
 
 /* The part is empty where the file can't be read, or has shrunk. */
@@ -67,15 +106,11 @@ static void
 load_part (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   const Sending *sending = task_data;
-  GBytes *part = sending->may_map && sending->left_bytes > READ_BYTES ? map_part (sending) : NULL;
+  gsize size_bytes = MIN (sending->left_bytes, READ_BYTES);
+  char *data = g_malloc (size_bytes);
+  gssize n = pread (sending->fd, data, size_bytes, (off_t)sending->offset);
+  GBytes *part = g_bytes_new_take (data, (gsize)MAX (n, 0));
 
-  if (!part)
-    {
-      gsize size_bytes = MIN (sending->left_bytes, READ_BYTES);
-      char *data = g_malloc (size_bytes);
-      gssize n = pread (sending->fd, data, size_bytes, (off_t)sending->offset);
-      part = g_bytes_new_take (data, (gsize)MAX (n, 0));
-    }
   g_task_return_pointer (task, part, (GDestroyNotify)g_bytes_unref);
 }
 
@@ -117,7 +152,7 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   Sending *sending = g_task_get_task_data (G_TASK (result));
 
   sending->next = g_task_propagate_pointer (G_TASK (result), NULL);
-  if (sending->is_over || sending->is_writing)
+  if (sending->is_over || !soup_server_message_get_socket (message) || sending->is_writing)
     return;
   write_next (message, sending);
   soup_server_message_unpause (message);
@@ -213,11 +248,17 @@ inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint6
 
   Sending *sending = g_new0 (Sending, 1);
   sending->fd = fd;
-  sending->may_map = !has_tls;
   sending->offset = start;
   sending->left_bytes = length;
   soup_message_body_set_accumulate (soup_server_message_get_response_body (message), FALSE);
+  g_object_set_data_full (G_OBJECT (message), "sending", sending, sending_free);
+  if (!has_tls)
+    {
+      g_signal_connect (message, "wrote-headers", G_CALLBACK (await_room), NULL);
+      soup_server_message_unpause (message);
+      return;
+    }
   g_signal_connect (message, "wrote-chunk", G_CALLBACK (on_part_written), sending);
-  g_signal_connect_data (message, "finished", G_CALLBACK (on_finished), sending, sending_free, 0);
+  g_signal_connect (message, "finished", G_CALLBACK (on_finished), sending);
   load_next (message, sending);
 }

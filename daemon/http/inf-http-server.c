@@ -166,6 +166,12 @@ send_answer (gpointer user_data)
   SoupServerMessage *message = call->message;
   SoupMessageHeaders *headers = soup_server_message_get_response_headers (message);
 
+  if (!soup_server_message_get_socket (message)) /* the server is closing */
+    {
+      inf_http_call_free (call);
+      server_unref (server);
+      return G_SOURCE_REMOVE;
+    }
   if (call->caller != INF_WEB_CALLER_ANYBODY)
     {
       give (server, message, ANSWER_S);

@@ -335,6 +335,8 @@ def test_strangers_displace_no_download(node):
             stack.enter_context(node.connect()).sendall(b"POST /api/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n")
         test_health_is_open(node)
         assert answer.read() == node.bytes
+        connection.request("GET", "/api/node/health")
+        assert json.load(connection.getresponse()) == {"status": "ok"}
 
 
 def test_tls(node):
