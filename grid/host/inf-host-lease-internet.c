@@ -9,6 +9,8 @@
 #define MEMBERS_INTERVAL_S 10
 #define PROXY_URL "http://" INF_SANDBOX_PROXY_ADDRESS ":" G_STRINGIFY (INF_SANDBOX_PROXY_PORT)
 #define CERTIFICATES "/etc/ssl/certs"
+#define CONNECTIONS_A_SLOT 128
+#define MAX_CONNECTIONS 2048
 /* A job must not fill the disk by asking for ever new names. */
 #define MAX_LASTING_LINES 10000
 
@@ -61,8 +63,9 @@ static void
 on_proxy_socket (InfSandbox *sandbox, int fd, gpointer user_data)
 {
   InfHostLease *self = user_data;
+  guint slots = inf_lease_get_terms (self->lease)->slots;
 
-  inf_proxy_serve (self->proxy, fd);
+  inf_proxy_serve (self->proxy, fd, MIN (slots * CONNECTIONS_A_SLOT, MAX_CONNECTIONS));
 }
 
 /**

@@ -24,7 +24,6 @@
  * are resolved once, and what was looked at is what is connected to. Further requests for the same
  * host and port go over the same connection. */
 
-#define MAX_CONNECTIONS 128
 #define REQUEST_TIMEOUT_MS 30000
 #define CONNECT_TIMEOUT_MS 10000
 /* Of one name: who answers for it may give thousands. */
@@ -50,6 +49,7 @@ struct _InfProxy
   int crowd_fd;   /* readable while somebody waits for a place */
   int is_crowded; /* atomic: the same */
   int listening_fd;
+  guint max_connections;
   InfRelayBudget *budget;
 
   GMutex mutex; /* for what follows */
@@ -502,10 +502,10 @@ take_place (InfProxy *self)
   guint64 count;
 
   g_mutex_lock (&self->mutex);
-  is_crowded
-      = self->n_connections >= MAX_CONNECTIONS && write (self->crowd_fd, &one, sizeof one) > 0;
+  is_crowded = self->n_connections >= self->max_connections
+               && write (self->crowd_fd, &one, sizeof one) > 0;
   g_atomic_int_set (&self->is_crowded, is_crowded);
-  while (self->n_connections >= MAX_CONNECTIONS && !self->is_stopped)
+  while (self->n_connections >= self->max_connections && !self->is_stopped)
     g_cond_wait (&self->has_room, &self->mutex);
   g_atomic_int_set (&self->is_crowded, FALSE);
   self->n_connections++;
@@ -608,12 +608,14 @@ inf_proxy_set_members (InfProxy *proxy, GArray *members)
  * inf_proxy_serve:
  * @proxy: a proxy that serves nobody yet
  * @listening_fd: (transfer full): a listening, non-blocking TCP socket
+ * @max_connections: how many are served at once; further ones wait
  */
 void
-inf_proxy_serve (InfProxy *proxy, int listening_fd)
+inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections)
 {
   g_return_if_fail (proxy->listening_fd < 0);
   proxy->listening_fd = listening_fd;
+  proxy->max_connections = max_connections;
   g_thread_unref (g_thread_new ("internet", accept_all, proxy_ref (proxy)));
 }
 

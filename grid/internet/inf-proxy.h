@@ -26,7 +26,7 @@ typedef struct _InfProxy InfProxy;
 InfProxy *inf_proxy_new (const InfInternetPolicy *policy, const char *job_names,
                          InfProxyLogFunc log, gpointer user_data);
 void inf_proxy_set_members (InfProxy *proxy, GArray *members);
-void inf_proxy_serve (InfProxy *proxy, int listening_fd);
+void inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections);
 void inf_proxy_stop (InfProxy *proxy);
 
 G_END_DECLS

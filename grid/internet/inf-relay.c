@@ -8,6 +8,8 @@
 
 #define BUFFER_BYTES 32768
 #define SPLICE_BYTES (512 * 1024)
+/* Of all relays together: a user who has a thousand pipes gets only tiny ones, in every program. */
+#define MAX_PIPES 128
 /* Under a limit, a turn is this part of a second: of many connections none is silent for long. */
 #define TURNS_A_SECOND 64
 #define MIN_TURN_BYTES 1024
@@ -128,6 +130,17 @@ typedef struct
   gboolean is_ended; /* nothing more will be read */
 } Flow;
 
+static int n_pipes; /* atomic */
+
+static void
+try_to_get_pipe (Flow *flow)
+{
+  flow->has_pipe = g_atomic_int_add (&n_pipes, 1) < MAX_PIPES
+                   && pipe2 (flow->pipe_fds, O_CLOEXEC | O_NONBLOCK) == 0;
+  if (!flow->has_pipe)
+    g_atomic_int_add (&n_pipes, -1);
+}
+
 static void
 flow_clear (Flow *flow)
 {
@@ -135,6 +148,7 @@ flow_clear (Flow *flow)
     return;
   close (flow->pipe_fds[0]);
   close (flow->pipe_fds[1]);
+  g_atomic_int_add (&n_pipes, -1);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Flow, flow_clear)
@@ -199,7 +213,7 @@ read_some (const InfRelay *relay, Flow *flow)
       return TRUE;
     }
   if (n == BUFFER_BYTES && !flow->has_pipe)
-    flow->has_pipe = pipe2 (flow->pipe_fds, O_CLOEXEC | O_NONBLOCK) == 0;
+    try_to_get_pipe (flow);
   if (!splices)
     return admit_data (relay, flow);
   flow->piped_bytes = (gsize)n;

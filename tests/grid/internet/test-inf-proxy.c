@@ -12,7 +12,7 @@
 
 #define TIMEOUT_S 20
 #define CROWD 300
-#define PLACES 128         /* MAX_CONNECTIONS of the proxy */
+#define PLACES 128
 #define ATTEMPT_BYTES 1024 /* as the proxy has it */
 
 typedef struct
@@ -109,7 +109,7 @@ static void
 start (Fixture *fixture, const char *job_names)
 {
   fixture->proxy = inf_proxy_new (&fixture->policy, job_names, on_line, fixture);
-  inf_proxy_serve (fixture->proxy, listen_here (&fixture->port));
+  inf_proxy_serve (fixture->proxy, listen_here (&fixture->port), PLACES);
 }
 
 static void
