@@ -724,6 +724,7 @@ static void
 init_transfer (InfFetcher *self, Transfer *transfer)
 {
   CURL *easy = curl_easy_init ();
+  const char *authorities = getenv ("CURL_CA_BUNDLE");
 
   *transfer = (Transfer){
     .fetcher = self, .easy = easy, .payload = EVP_MD_CTX_new (), .block = EVP_MD_CTX_new ()
@@ -742,6 +743,10 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_MAXREDIRS, 5L);
+  if (authorities && *authorities)
+    curl_easy_setopt (easy, CURLOPT_CAINFO, authorities);
+  /* The folder has what the bundle has; with it, libcurl parses the bundle for each connection. */
+  curl_easy_setopt (easy, CURLOPT_CAPATH, NULL);
   curl_easy_setopt (easy, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt (easy, CURLOPT_CONNECTTIMEOUT, (long)self->options->timeout_s);
   curl_easy_setopt (easy, CURLOPT_LOW_SPEED_LIMIT, MIN_SPEED_BYTES_S);
@@ -780,6 +785,10 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, con
   /* By itself libcurl counts the transfers of the moment, and closes connections when many end at
    * once. */
   curl_multi_setopt (self->multi, CURLMOPT_MAXCONNECTS, 2 * (long)options->concurrency);
+  /* Before 8.0 it sends HTTP/2 into tunnels that aren't open yet, unless each transfer has its own.
+   */
+  if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
+    curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
   self->events = inf_curl_events_new (self->multi);
   self->to_archive_end = &self->to_archive;
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);

@@ -6,12 +6,15 @@ import hashlib
 import json
 import os
 import resource
+import shutil
 import signal
 import subprocess
 import unittest
+import unittest.mock
 import zlib
 
 from mpi_task import QUICK_ENVIRONMENT, TaskCase, command
+import http2_proxy
 from odd_web_server import OddWebServer, body_of
 
 BAD_DATA = 65
@@ -93,6 +96,17 @@ class Lines(FetchCase):
         finally:
             del QUICK_ENVIRONMENT["http_proxy"]
         self.assertEqual(line["sha256"], sha256(body_of("http://nowhere.invalid/a")))
+
+    @unittest.skipUnless(shutil.which("openssl"), "there is no openssl to make a certificate with")
+    def test_https_through_a_proxy(self):
+        """By HTTP/2, from a server that ends its connections now and then; and only from one that is vouched for."""
+        urls = [f"https://{http2_proxy.HOST}/{i}" for i in range(300)]
+        with http2_proxy.serve(self.path("server.pem")) as proxy, unittest.mock.patch.dict(QUICK_ENVIRONMENT, https_proxy=proxy):
+            self.assertIn("certificate", self.fetch(1, urls[0])[urls[0]]["error"])
+            QUICK_ENVIRONMENT["CURL_CA_BUNDLE"] = self.path("server.pem")
+            lines = self.fetch(1, *urls)
+        for url in urls:
+            self.assertEqual((lines[url].get("sha256"), lines[url].get("headers")), (sha256(http2_proxy.BODY), []), lines[url])
 
 
 class OddServers(FetchCase):
