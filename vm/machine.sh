@@ -21,4 +21,5 @@ fi
 vm_prepare "$@"
 [ $# -gt 0 ] || [ -e "$work/interactive" ] || wrong "a shell takes a terminal; else name a command"
 disk=$("$vm_dir/disk.sh" "$release")
-vm_run 2048 "ubd0=$work/changes,$disk" root=/dev/ubda init=/usr/sbin/vm-boot "vm_work=$work"
+# Debian 13's mount would use a newer system call, by which hostfs takes no bare directory.
+vm_run 2048 LIBMOUNT_FORCE_MOUNT2=always "ubd0=$work/changes,$disk" root=/dev/ubda init=/usr/sbin/vm-boot "vm_work=$work"
