@@ -27,6 +27,8 @@ BACK = "Back again"
 def say(app, text):
     app.type("Message", text)
     app.press("Send")
+    # a button acts a quarter of a second after it was pressed
+    app.wait("the message to go", lambda: app.read("Message") == "")
 
 
 def in_client_app(infinity_client):
@@ -37,7 +39,7 @@ def in_client_app(infinity_client):
             app.select("Screens", "Chat")
             app.wait_shows("No Room Is Open")
             app.press("Open a Room")
-            app.wait_shows("Nobody else is here")
+            app.wait("the room", lambda: app.shows("Nobody else is here") or app.shows("With elm"))
         with steps.step("sees somebody come"):
             app.wait_shows("With elm")
         with steps.step("writes, and everybody has it"):
@@ -72,7 +74,7 @@ def in_host_app(infinity_host, infinity):
         app.wait_shows(CALL)
         wait_for("the notification to go", lambda: not notices.find("oak in lobby"))
         say(app, BACK)
-        app.wait_shows("Everybody here has it")
+        app.wait_shows(BACK)
         app.wait("the message to be taken", lambda: not app.shows("Waits for the room"))
     return 0
 

@@ -1,6 +1,7 @@
 """A browser without a window, through chromedriver (W3C WebDriver, and Chromium's own commands)."""
 
 import base64
+import contextlib
 import json
 import os
 import re
@@ -8,6 +9,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+import urllib.error
 import urllib.request
 
 TIMEOUT_S = 60
@@ -49,9 +51,12 @@ class Browser:
     def wait_for(self, script):
         """Until the script returns something true: what it returns."""
         deadline = time.monotonic() + TIMEOUT_S
-        while not (found := self.run(script)):
+        while True:
+            with contextlib.suppress(urllib.error.HTTPError):  # between two pages
+                if found := self.run(script):
+                    return found
             assert time.monotonic() < deadline, f"never: {script}\n{self.run('return document.body.innerText')}"
-        return found
+            time.sleep(0.02)
 
     def look(self, width, height, scheme):
         self.command("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,

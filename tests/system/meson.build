@@ -70,7 +70,7 @@ system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, gr
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']
 # promises times, so that nothing else shall have the machine meanwhile
-alone = ['inf-discovery', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
+alone = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 
 system_programs = {}
 foreach name, deps : system_tests

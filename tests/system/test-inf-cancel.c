@@ -79,7 +79,7 @@ static void
 test_staging (void)
 {
   g_autofree char *path = grid_path (grid, "oak", "large");
-  g_autofree char *large = g_malloc0 (LARGE_BYTES);
+  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would travel as holes */
   g_autoptr (GError) error = NULL;
   g_autofree char *job = NULL;
 

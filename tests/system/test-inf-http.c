@@ -189,10 +189,14 @@ test_nothing_but_curl (void)
   grid_poll (is_there, &members, FOUND_WITHIN_MS, "oak finds what ash shares");
   inf_lab_kill (grid->lab, "ash", &error);
   g_assert_no_error (error);
+  g_test_timer_start ();
   grid_poll (is_gone, &members, MEMBER_GONE_WITHIN_MS, "ash is gone");
+  g_test_message ("a member is gone after %.1f s", g_test_timer_elapsed ());
   inf_lab_kill (grid->lab, guest, &error);
   g_assert_no_error (error);
+  g_test_timer_start ();
   grid_poll (is_gone, &guests, GUEST_GONE_WITHIN_MS, "the guest is gone");
+  g_test_message ("a guest is gone after %.1f s", g_test_timer_elapsed ());
   Look living = { grid, "elm", "/api/supernode/alive", "name", guest };
   g_assert_false (is_there (&living));
 }

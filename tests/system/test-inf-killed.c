@@ -50,7 +50,7 @@ static void
 test_staging (void)
 {
   g_autofree char *path = grid_path (grid, "oak", "large");
-  g_autofree char *large = g_malloc0 (LARGE_BYTES);
+  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would travel as holes */
   g_autofree char *job = NULL;
 
   g_assert_true (g_file_set_contents (path, large, LARGE_BYTES, NULL));

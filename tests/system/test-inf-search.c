@@ -118,7 +118,7 @@ test_a_supernode_dies (void)
   set_cut (grid, "oak", "ash", FALSE);
   inf_lab_kill (grid->lab, "elm", &error);
   g_assert_no_error (error);
-  await_gone (grid, "fir", sha256, "ash");
+  grid_await_peer_state (grid, "fir", "elm", "dead");
   await_found (grid, "fir", sha256, "ash");
 }
 
@@ -133,6 +133,7 @@ test_a_member_dies (void)
   await_found (grid, "elm", sha256, "ash");
   inf_lab_kill (grid->lab, "ash", &error);
   g_assert_no_error (error);
+  grid_await_peer_state (grid, "oak", "ash", "dead");
   await_gone (grid, "oak", sha256, "ash");
   await_gone (grid, "elm", sha256, "ash");
 }

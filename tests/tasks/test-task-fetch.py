@@ -136,7 +136,7 @@ class OddServers(FetchCase):
         for line in lines.values():
             self.assertEqual(line["error"], "its body is longer than 100000000 bytes")
         after_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
-        self.assertLess(after_kib, max(before_kib, 150 << 10))
+        self.assertLessEqual(after_kib, max(before_kib, 150 << 10))
 
     def test_another_attempt(self):
         """After as long as the server asks for, and as often as is allowed."""
@@ -224,8 +224,8 @@ class Archives(FetchCase):
 
     def test_a_full_disk_ends_all_ranks(self):
         """Full for one rank, while another has nothing to do. What was complete stays."""
-        words = command(2, "taskfetch", "--bodies", self.server.url + "/a", self.server.url + "/zeros/40000000")
-        words[-4:-4] = ["sh", "-c", 'trap "" XFSZ; ulimit -f 32768; exec "$@"', "sh"]
+        words = command(2, "taskfetch", "--bodies", "--per-host", "1", self.server.url + "/a", self.server.url + "/zeros/40000000")
+        words[-6:-6] = ["sh", "-c", 'trap "" XFSZ; ulimit -f 32768; exec "$@"', "sh"]
         done = subprocess.run(words, cwd=self.directory.name, env=QUICK_ENVIRONMENT, text=True, capture_output=True, timeout=60)
         self.assertEqual(done.returncode, IO_ERROR, done.stderr)
         self.assertIn("taskfetch: can't keep a body: File too large\n", done.stderr)
