@@ -176,7 +176,7 @@ read_keys (GKeyFile *file, const char *folder, GVariantDict *spec, GError **erro
         return refuse (error, _ ("There is no “%s” in a job file of version %d."), *key, VERSION);
       value = read_value (file, entry, folder);
       if (!value)
-        return refuse (error, _ ("The value of “%s” is not one that a job can have."), *key);
+        return refuse (error, _ ("The value of “%s” is not valid for a job."), *key);
       g_variant_dict_insert_value (spec, entry->name, value);
     }
   return TRUE;
@@ -212,7 +212,7 @@ read_command (GKeyFile *file, const char *group, const char *folder, GVariantBui
 
   if (!is_clear (program) || ranks < 1 || n_args > MAX_WORDS
       || (!args && g_key_file_has_key (file, group, "Arguments", NULL)))
-    return refuse (error, _ ("The value of “%s” is not one that a job can have."), group);
+    return refuse (error, _ ("The value of “%s” is not valid for a job."), group);
   g_autofree char *resolved = resolve (find_entry ("Program"), program, folder);
   g_variant_builder_add (commands, "(us@as)", ranks, resolved,
                          g_variant_new_strv ((const char *const *)args, (gssize)n_args));

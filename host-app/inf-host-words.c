@@ -25,7 +25,7 @@ static const Sentence pauses[] = {
   { "idle-unknown", N_ ("Paused: it is unknown whether the computer is in use"),
     N_ ("You share an idle computer only. Sharing has a switch for that.") },
   { "busy", N_ ("Paused: your own programs need the processors"),
-    N_ ("Sharing resumes when they have calmed down.") },
+    N_ ("Sharing resumes when they are less busy.") },
   { "lent-by-another", N_ ("Paused: somebody else shares this computer already"),
     N_ ("Sharing resumes when they have stopped.") },
   { "traffic-used", N_ ("Paused: the traffic for this month is used up"),

@@ -11,7 +11,7 @@
     </key>
     <key name="notify-chat" type="b">
       <default>true</default>
-      <summary>Notify when somebody writes in a room that one is in</summary>
+      <summary>Notify when somebody writes in a room you are in</summary>
     </key>
     <key name="notify-jobs" type="b">
       <default>true</default>
@@ -31,7 +31,7 @@
     </key>
     <key name="last-job" type="s">
       <default>''</default>
-      <summary>What the form was filled in with last, as a job file</summary>
+      <summary>The form’s last contents, as a job file</summary>
     </key>
   </schema>
 </schemalist>

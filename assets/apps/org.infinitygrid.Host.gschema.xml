@@ -11,11 +11,11 @@
     </key>
     <key name="told-about-background" type="b">
       <default>false</default>
-      <summary>Whether it was said that sharing goes on without the window</summary>
+      <summary>Whether the background sharing notice was shown</summary>
     </key>
     <key name="notify-chat" type="b">
       <default>true</default>
-      <summary>Notify when somebody writes in a room that one is in</summary>
+      <summary>Notify when somebody writes in a room you are in</summary>
     </key>
     <key name="notify-jobs" type="b">
       <default>false</default>

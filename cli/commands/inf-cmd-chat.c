@@ -106,7 +106,7 @@ run_close (char **arguments, GError **error)
 }
 
 static const GOptionEntry chat_options[] = {
-  { "list", 'l', 0, G_OPTION_ARG_NONE, &lists, "List rooms, and who is there and came which way",
+  { "list", 'l', 0, G_OPTION_ARG_NONE, &lists, "List rooms, who is in them and how they connect",
     NULL },
   { "search", 0, 0, G_OPTION_ARG_STRING, &searched, "Print what was said there before", "TEXT" },
   INF_LIST_ENTRIES,

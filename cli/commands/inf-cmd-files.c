@@ -439,7 +439,7 @@ static const GOptionEntry get_options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
     "Where to save it (default: here); never over a file", "PATH" },
   { "name", 0, 0, G_OPTION_ARG_STRING, &opt_name,
-    "What to call it (default: what the peer that has it does)", "NAME" },
+    "What to call it (default: the peer's name for it)", "NAME" },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Say nothing", NULL },
   INF_JSON_ENTRY,
   G_OPTION_ENTRY_NULL,

@@ -284,7 +284,7 @@ run_disconnect (char **arguments, GError **error)
         "Read passphrases from this descriptor, a line each", "FD"                                 \
   }
 #define HOW_ENTRIES                                                                                \
-  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let what runs come to its end first", NULL }, \
+  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let running jobs finish first", NULL },       \
   {                                                                                                \
     "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop what runs", NULL                             \
   }
@@ -309,7 +309,7 @@ static const GOptionEntry passwd_options[] = {
 };
 static const GOptionEntry export_options[] = {
   { "move", 0, 0, G_OPTION_ARG_NONE, &opt_move,
-    "Move it: this node disconnects and is nobody from then on", NULL },
+    "Move it: this node disconnects and gives up the identity", NULL },
   PASSPHRASE_FD_ENTRY,
   G_OPTION_ENTRY_NULL,
 };

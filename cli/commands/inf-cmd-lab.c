@@ -366,14 +366,14 @@ parse (const Subcommand *subcommand, int *argc, char ***argv, Options *options, 
       = { { "name", 'n', 0, G_OPTION_ARG_STRING, &options->name,
             "The lab's name (default: $INFINITY_LAB, else lab)", "NAME" },
           { NULL } };
-  const GOptionEntry start_entries[] = {
-    { "hosts", 0, 0, G_OPTION_ARG_INT, &options->n_hosts, "How many hosts (default: 5)", "N" },
-    { "share", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &options->share,
-      "A directory below /tmp or /run that the hosts shall see too", "DIR" },
-    { "outside", 0, 0, G_OPTION_ARG_STRING_ARRAY, &options->outside,
-      "One more host, behind a router: who is on the internet (may be repeated)", "NAME=ADDRESS" },
-    { NULL }
-  };
+  const GOptionEntry start_entries[]
+      = { { "hosts", 0, 0, G_OPTION_ARG_INT, &options->n_hosts, "How many hosts (default: 5)",
+            "N" },
+          { "share", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &options->share,
+            "A directory below /tmp or /run to share with the hosts", "DIR" },
+          { "outside", 0, 0, G_OPTION_ARG_STRING_ARRAY, &options->outside,
+            "A simulated internet host, behind a router (may be repeated)", "NAME=ADDRESS" },
+          { NULL } };
   const GOptionEntry json_entry[]
       = { { "json", 0, 0, G_OPTION_ARG_NONE, &options->json, "Print JSON", NULL }, { NULL } };
 

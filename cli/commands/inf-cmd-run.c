@@ -336,7 +336,7 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.env,                                                                                  \
-        "Set a variable for the program, to what it is here without VALUE (may be repeated)",      \
+        "Set a variable for the program; without VALUE, pass on yours (may be repeated)",          \
         "NAME[=VALUE]" },                                                                          \
       { "internet",                                                                                \
         0,                                                                                         \

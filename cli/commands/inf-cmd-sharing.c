@@ -214,7 +214,7 @@ run_earnings (char **arguments, GError **error)
 }
 
 static const GOptionEntry pause_options[] = {
-  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let jobs that run come to their end", NULL },
+  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let running jobs finish", NULL },
   { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop jobs that run", NULL },
   G_OPTION_ENTRY_NULL,
 };

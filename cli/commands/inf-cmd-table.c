@@ -323,7 +323,7 @@ static const GOptionEntry put_options[] = {
 static const GOptionEntry get_options[] = {
   { "file", 'f', 0, G_OPTION_ARG_FILENAME, &opt_file, "Write the value to a file", "FILE" },
   { "local", 0, 0, G_OPTION_ARG_NONE, &opt_local,
-    "What this node has itself will do, if it keeps the key; it may be old", NULL },
+    "Accept this node's own copy, if it keeps the key; it may be stale", NULL },
   INF_JSON_ENTRY,
   G_OPTION_ENTRY_NULL,
 };

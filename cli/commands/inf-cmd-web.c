@@ -141,7 +141,7 @@ static const GOptionEntry token_options[] = {
 };
 static const GOptionEntry listen_options[] = {
   { "plain", 0, 0, G_OPTION_ARG_NONE, &opt_plain,
-    "Without TLS: whoever carries it can read and change it", NULL },
+    "Without TLS: anyone on the path can read and change the traffic", NULL },
   G_OPTION_ENTRY_NULL,
 };
 

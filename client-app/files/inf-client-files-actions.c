@@ -135,7 +135,7 @@ do_fetch (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (user_data));
   AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (
       window, _ ("Fetch a File"),
-      _ ("Its SHA-256, as whoever has it can copy it: 64 digits and letters from a to f.")));
+      _ ("Ask whoever has the file for its SHA-256: 64 digits and letters from a to f.")));
   GtkWidget *entry = gtk_entry_new ();
 
   gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);

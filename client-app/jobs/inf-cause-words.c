@@ -236,7 +236,7 @@ describe_host (const char *host, const char *code)
     /* Translators: %s is a computer; so it is in those that follow */
     return g_strdup_printf (_ ("%s did not take the job."), host);
   if (g_str_equal (code, "host-broke-off"))
-    return g_strdup_printf (_ ("%s broke the program off."), host);
+    return g_strdup_printf (_ ("%s aborted the program."), host);
   if (g_str_equal (code, "staging-failed"))
     return g_strdup_printf (_ ("The files could not be sent to %s."), host);
   if (g_str_equal (code, "checking-failed"))

@@ -228,7 +228,7 @@ inf_job_words_failure (const InfJobFacts *facts)
     return inf_job_words_reason (facts);
   if (facts->exit_status > 0)
     return g_strdup_printf (_ ("The program ended with status %d."), facts->exit_status);
-  return g_strdup (_ ("It was not told why."));
+  return g_strdup (_ ("No reason was given."));
 }
 
 static const char *

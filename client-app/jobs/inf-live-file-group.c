@@ -229,7 +229,7 @@ show_files (InfLiveFileGroup *self)
   g_autofree char *count = g_strdup_printf (_ ("%'u of %'u"), self->rows->len, n_files);
   gtk_widget_set_visible (self->filter, n_files > MAX_ROWS);
   if (!self->files)
-    adw_preferences_group_set_description (group, _ ("What lies on the hosts while it runs"));
+    adw_preferences_group_set_description (group, _ ("Files on the hosts while it runs"));
   else
     adw_preferences_group_set_description (group, n_files > 0 ? count : _ ("None yet"));
 }

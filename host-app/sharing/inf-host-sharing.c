@@ -233,7 +233,7 @@ make_allowed_row (InfHostSharing *self, const char *peer_id)
   GtkWidget *button = gtk_button_new_from_icon_name ("user-trash-symbolic");
   g_autofree char *short_id = inf_phrase_short_id (peer_id);
   /* Translators: the short id of somebody */
-  g_autofree char *label = g_strdup_printf (_ ("Allow %s No Longer"), short_id);
+  g_autofree char *label = g_strdup_printf (_ ("Stop Allowing %s"), short_id);
 
   adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), short_id);
   gtk_widget_set_valign (button, GTK_ALIGN_CENTER);
