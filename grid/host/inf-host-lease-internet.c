@@ -49,14 +49,15 @@ on_asked (const char *line, gpointer user_data)
 {
   InfHostLease *self = user_data;
   g_autofree char *text = g_strconcat (line, "\n", NULL);
+  /* Refusals, which have a reason, cost a job nothing: they must not crowd out the others. */
+  guint *n_lines = strstr (line, ": ") ? &self->n_refused : &self->n_asked;
 
   if (self->log)
     inf_lease_log_append (self->log, text, strlen (text));
-  if (self->n_asked < MAX_LASTING_LINES)
+  if (*n_lines < MAX_LASTING_LINES)
     g_message ("job of %s: %s%s", self->client_name, line,
-               ++self->n_asked == MAX_LASTING_LINES
-                   ? "; further hosts are in “infinity host log” only"
-                   : "");
+               ++*n_lines == MAX_LASTING_LINES ? "; further hosts are in “infinity host log” only"
+                                               : "");
 }
 
 static void

@@ -43,9 +43,9 @@ struct _InfHostLease
   int log_fd;       /* of the FIFO, -1 without */
   guint log_source;
   InfJobSeat *seat;
-  GSList *holds;   /* of InfLinkHold: to the other participants, while the program runs */
-  InfProxy *proxy; /* NULL for a job without a way to the internet */
-  guint n_asked;   /* lines that the proxy has had for the log */
+  GSList *holds;            /* of InfLinkHold: to the other participants, while the program runs */
+  InfProxy *proxy;          /* NULL for a job without a way to the internet */
+  guint n_asked, n_refused; /* lines that the proxy has had for the log */
   guint members_timer;
   GPtrArray *channels; /* of InfLinkChannel: of mpiexec's daemons */
   GCancellable *cancellable;

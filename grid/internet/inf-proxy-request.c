@@ -136,7 +136,7 @@ read_header (InfProxyRequest *request, const char *line, GError **error)
   if (!name || !is_token (name))
     return fail (error, "a header without a name");
   if (!request->is_tunnel && !is_dropped (name))
-    g_string_append (g_string_append (request->head, line), "\r\n");
+    g_string_append_printf (request->head, "%s\r\n", line);
   if (g_ascii_strcasecmp (name, "Connection") == 0 && strcasestr (colon, "close"))
     request->is_last = TRUE;
   return TRUE;
