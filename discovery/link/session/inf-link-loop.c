@@ -479,6 +479,7 @@ inf_link_loop_free (InfLinkSession *session)
       end->is_scheduled = FALSE;
       unref_end (end);
     }
+  ssh_remove_channel_callbacks (session->in_channel, &session->in_callbacks);
   g_byte_array_unref (session->arrived);
   g_ptr_array_unref (session->released);
   g_clear_pointer (&session->mux, inf_link_mux_free);
