@@ -29,7 +29,7 @@ struct _InfJobStdin
 
   int to; /* the attempt's pipe; -1 when it has all, or none is there */
   gsize piece_bytes;
-  loff_t offset; /* of what it gets next of a file */
+  off_t offset; /* of what it gets next of a file */
   guint source;
   gboolean has_moved;
 };
@@ -81,6 +81,19 @@ has_room (int fd)
   return poll (&wait, 1, 0) > 0;
 }
 
+/* Not every file can be spliced. A pipe that has room takes this much without blocking. */
+static gssize
+copy_piece (InfJobStdin *in)
+{
+  char piece[PIPE_BUF];
+  gssize n = pread (in->fd, piece, MIN (sizeof piece, in->piece_bytes), in->offset);
+
+  if (n > 0)
+    n = write (in->to, piece, (gsize)n);
+  in->offset += MAX (n, 0);
+  return n;
+}
+
 static void wait_for (InfJobStdin *in, int fd, GIOCondition condition);
 
 /* There is something to be read, or room for it. Neither pipe is made non-blocking: the one is
@@ -89,8 +102,8 @@ static gboolean
 on_ready (int fd, GIOCondition condition, gpointer user_data)
 {
   InfJobStdin *in = user_data;
-  gssize n = splice (in->fd, in->is_file ? &in->offset : NULL, in->to, NULL, in->piece_bytes,
-                     SPLICE_F_NONBLOCK);
+  gssize n = in->is_file ? copy_piece (in)
+                         : splice (in->fd, NULL, in->to, NULL, in->piece_bytes, SPLICE_F_NONBLOCK);
 
   in->source = 0;
   if (n > 0 && !in->is_file)
