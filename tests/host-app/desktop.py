@@ -318,7 +318,7 @@ class App:
         """By the keyboard to what says that: through what there is, and down the lists."""
         for _ in range(MOST_ROWS):
             before = self.focused()
-            if before and text in [name_of(node) for node in walk(before)]:
+            if before and role_of(before) != Atspi.Role.SCROLL_PANE and text in [name_of(node) for node in walk(before)]:
                 return
             self.key(KEY_DOWN)
             if not self.has_moved(before):
