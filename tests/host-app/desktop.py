@@ -316,11 +316,14 @@ class App:
 
     def go_to(self, text):
         """By the keyboard to what says that: through what there is, and down the lists."""
+        onward = KEY_DOWN
         for _ in range(MOST_ROWS):
             before = self.focused()
-            if before and role_of(before) != Atspi.Role.SCROLL_PANE and text in [name_of(node) for node in walk(before)]:
+            if role_of(before) == Atspi.Role.SCROLL_PANE:
+                onward = KEY_TAB  # with GTK 4.18 the arrow does not lead into a table
+            elif before and text in [name_of(node) for node in walk(before)]:
                 return
-            self.key(KEY_DOWN)
+            self.key(onward)
             if not self.has_moved(before):
                 self.key(KEY_TAB)
                 self.wait("another focus", lambda: self.focused() != before)

@@ -15,6 +15,7 @@ if [ ! -d /run/vm ]; then
   exec "$here/../../vm/machine.sh" "$here/test-service.sh" "$build"
 fi
 
+PATH=$build/cli:$build/daemon:$PATH
 n=0
 # check NAME COMMAND…: one line of the report.
 check() {
