@@ -74,9 +74,11 @@ test_environment (void)
   more_threads = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "OMP_NUM_THREADS=3",
                             "/usr/bin/nproc", NULL);
   g_assert_cmpstr (more_threads->out, ==, "3\n3\n");
+  /* in one line, as the lines of two ranks come in any order */
   words = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "WORDS=$HOME; a \"b\",c=\nd",
-                     "--env", "NONE=", "/usr/bin/printenv", "WORDS", "NONE", NULL);
-  g_assert_cmpstr (words->out, ==, "$HOME; a \"b\",c=\nd\n\n$HOME; a \"b\",c=\nd\n\n");
+                     "--env", "NONE=", "--", "/bin/sh", "-c",
+                     "echo \"$(printenv WORDS NONE | tr '\\n' '|')\"", NULL);
+  g_assert_cmpstr (words->out, ==, "$HOME; a \"b\",c=|d||\n$HOME; a \"b\",c=|d||\n");
 }
 
 /* Rank 0 reads all of it and the others nothing, whether it is a file or comes through a pipe. */
