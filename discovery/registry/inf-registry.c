@@ -3,14 +3,14 @@
 #include "common/inf-error.h"
 #include "discovery/registry/inf-registrar.h"
 #include "discovery/registry/inf-registration.h"
-#include "discovery/registry/inf-searcher.h"
+#include "discovery/registry/file-search/inf-searcher.h"
 
 /* The driver: connects the cores of this folder to gossip, links, the owner's files and the clock.
  *
  *   inf-election.c      who is a supernode, whether this node is, and with whom it registers
  *   inf-registration.c    what its supernode is still to be told
  *   inf-registrar.c       what a supernode takes from members, and answers
- *   inf-search.c          whom a search asks; its driver is inf-searcher.c
+ *   file-search/          whom a search asks, and the driver that asks them
  *   inf-resource-table.c  who shares what */
 
 /* Changes of members come in bursts, and one look is for all of them. */

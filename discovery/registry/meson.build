@@ -5,8 +5,8 @@ registry_lib = static_library('inf-registry',
   'inf-registry.c',
   'inf-resource-table.c',
   'inf-resource.c',
-  'inf-search.c',
-  'inf-searcher.c',
+  'file-search/inf-search.c',
+  'file-search/inf-searcher.c',
   'inf-election.c',
   dependencies: [files_dep, gossip_dep])
 

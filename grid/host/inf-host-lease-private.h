@@ -3,7 +3,7 @@
 #include "grid/host/inf-host-lease.h"
 #include "grid/host/inf-lease-dir.h"
 #include "grid/host/inf-lease-log.h"
-#include "grid/host/inf-meter-host.h"
+#include "grid/host/pay/inf-meter-host.h"
 #include "grid/internet/inf-proxy.h"
 
 G_BEGIN_DECLS
@@ -59,7 +59,7 @@ void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
 void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format, ...)
     G_GNUC_PRINTF (3, 4);
 
-/* inf-host-lease-money.c */
+/* pay/inf-host-lease-pay.c */
 void inf_host_lease_note_movement (InfHostLease *lease);
 gboolean inf_host_lease_open_claim (InfHostLease *lease, GError **error);
 void inf_host_lease_arm_timer (InfHostLease *lease);

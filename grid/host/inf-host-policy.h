@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/pay/inf-pay-deadlines.h"
 #include "grid/internet/inf-internet-policy.h"
 #include "grid/lease/inf-lease.h"
 
@@ -7,10 +8,6 @@
 
 G_BEGIN_DECLS
 
-/* How far ahead a client pays, and how long after the paid time a host waits before it stops:
- * twice an outage of 30 s, since TCP can take as long again to notice that it is over. */
-#define INF_HOST_POLICY_STEP_US ((gint64)2 * G_USEC_PER_SEC)
-#define INF_HOST_POLICY_GRACE_US ((gint64)60 * G_USEC_PER_SEC)
 /* From SIGTERM to the end of a program, when the owner takes the machine back. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
 #define INF_HOST_POLICY_NOTICE_S 30
@@ -26,8 +23,8 @@ G_BEGIN_DECLS
  * @price_ucredits: per node·second
  * @max_duration_us: how long a program may run at most; 0: no limit
  * @notice_s: how long a program has to end when the owner takes the machine back
- * @step_us: how far ahead a client must pay; 0: %INF_HOST_POLICY_STEP_US
- * @grace_us: how long an unpaid job goes on; 0: %INF_HOST_POLICY_GRACE_US
+ * @step_us: how far ahead a client must pay; 0: %INF_PAY_STEP_US
+ * @grace_us: how long an unpaid job goes on; 0: %INF_PAY_GRACE_US
  * @allowed_clients: (nullable) (element-type InfPeerId InfPeerId): the only ones let in, a set by
  *   inf_peer_id_hash(); %NULL: every member
  * @internet: (nullable): what jobs may reach besides themselves; %NULL: nothing

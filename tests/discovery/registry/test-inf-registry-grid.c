@@ -1,6 +1,6 @@
 #include "discovery/registry/inf-registrar.h"
 #include "discovery/registry/inf-registration.h"
-#include "discovery/registry/inf-search.h"
+#include "discovery/registry/file-search/inf-search.h"
 #include "discovery/registry/inf-election.h"
 
 /* A whole grid of the cores, with a network that delays and loses, and a clock of its own. What

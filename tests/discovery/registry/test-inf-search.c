@@ -1,4 +1,4 @@
-#include "discovery/registry/inf-search.h"
+#include "discovery/registry/file-search/inf-search.h"
 
 #define MS G_TIME_SPAN_MILLISECOND
 #define N_PEERS 4

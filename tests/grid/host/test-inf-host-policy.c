@@ -311,7 +311,7 @@ test_terms_are_what_was_asked_for (void)
   g_assert_true (inf_lease_verify (read, host_key, client_key, &c.request, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (terms.price_ucredits, ==, 1000);
-  g_assert_cmpint (terms.step_us, ==, INF_HOST_POLICY_STEP_US);
+  g_assert_cmpint (terms.step_us, ==, INF_PAY_STEP_US);
   g_assert_cmpint (terms.expires_unix_us, ==, 5000 + c.request.duration_us + INF_LEASE_MARGIN_US);
 }
 

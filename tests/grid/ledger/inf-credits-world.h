@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/inf-meter-host.h"
+#include "grid/host/pay/inf-meter-host.h"
 #include "grid/ledger/inf-ledger.h"
 #include "grid/submit/inf-meter-client.h"
 

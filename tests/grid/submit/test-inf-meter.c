@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "grid/host/inf-meter-host.h"
+#include "grid/host/pay/inf-meter-host.h"
 #include "grid/lease/inf-price.h"
 #include "grid/submit/inf-meter-client.h"
 #include "tests/grid/lease/inf-market-fixture.h"
@@ -229,9 +229,8 @@ test_host_stops_a_launch_nobody_pays (void)
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, G_MAXINT64);
   inf_meter_host_launched (host, T0);
   inf_meter_host_launched (host, T0 + SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_METER_HOST_FIRST_PAY_US - 1), ==,
-                   INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_METER_HOST_FIRST_PAY_US), ==,
+  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_PAY_FIRST_US - 1), ==, INF_METER_HOST_WAIT);
+  g_assert_cmpint (inf_meter_host_poll (host, T0 + INF_PAY_FIRST_US), ==,
                    INF_METER_HOST_STOP_UNPAID);
 }
 

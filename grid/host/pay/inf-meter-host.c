@@ -1,4 +1,4 @@
-#include "grid/host/inf-meter-host.h"
+#include "grid/host/pay/inf-meter-host.h"
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-price.h"
@@ -114,14 +114,14 @@ inf_meter_host_free (InfMeterHost *meter)
 void
 inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 {
-  guint64 files_s = files_bytes / INF_METER_HOST_LEAST_BYTES_PER_S;
-  guint64 most_s = INF_METER_HOST_LONGEST_WAIT_US / G_USEC_PER_SEC;
+  guint64 files_s = files_bytes / INF_UNPAID_LEAST_BYTES_PER_S;
+  guint64 most_s = INF_UNPAID_LONGEST_WAIT_US / G_USEC_PER_SEC;
 
   if (meter->signed_us == 0)
     meter->signed_us = now_us;
   meter->moved_us = now_us;
-  meter->wait_us = MIN (INF_METER_HOST_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC,
-                        INF_METER_HOST_LONGEST_WAIT_US);
+  meter->wait_us = MIN (INF_UNPAID_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC,
+                        INF_UNPAID_LONGEST_WAIT_US);
 }
 
 /**
@@ -140,7 +140,7 @@ inf_meter_host_moved (InfMeterHost *meter, gint64 now_us)
  * @meter: a meter
  * @now_us: monotonic time: the first process of the job has started
  *
- * A client that launches must have paid within %INF_METER_HOST_FIRST_PAY_US.
+ * A client that launches must have paid within %INF_PAY_FIRST_US.
  */
 void
 inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
@@ -215,10 +215,10 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
       return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
     }
   if (meter->is_launched)
-    return meter->launched_us + INF_METER_HOST_FIRST_PAY_US;
+    return meter->launched_us + INF_PAY_FIRST_US;
   if (meter->signed_us == 0)
     return G_MAXINT64;
-  return MIN (meter->signed_us + meter->wait_us, meter->moved_us + INF_METER_HOST_IDLE_US);
+  return MIN (meter->signed_us + meter->wait_us, meter->moved_us + INF_UNPAID_IDLE_US);
 }
 
 InfMeterHostAction

@@ -1,22 +1,11 @@
 #pragma once
 
+#include "grid/host/pay/inf-pay-deadlines.h"
 #include "grid/lease/inf-voucher.h"
 
 #include <glib.h>
 
 G_BEGIN_DECLS
-
-/* How long a launch may take before its first voucher must be there. */
-#define INF_METER_HOST_FIRST_PAY_US ((gint64)10 * G_USEC_PER_SEC)
-
-/* How long a lease may wait for its program, unpaid: for the client to read its files, and for them
- * to reach all hosts, on slow links too; a day at most. */
-#define INF_METER_HOST_WAIT_US ((gint64)1800 * G_USEC_PER_SEC)
-#define INF_METER_HOST_LEAST_BYTES_PER_S 16384
-#define INF_METER_HOST_LONGEST_WAIT_US ((gint64)24 * 3600 * G_USEC_PER_SEC)
-
-/* And how long while nothing moves. */
-#define INF_METER_HOST_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
 
 typedef struct _InfMeterHost InfMeterHost;
 

@@ -1,10 +1,10 @@
-#include "discovery/registry/inf-searcher.h"
+#include "discovery/registry/file-search/inf-searcher.h"
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/registry/inf-registry-messages.h"
-#include "discovery/registry/inf-search.h"
+#include "discovery/registry/file-search/inf-search.h"
 
 #include <string.h>
 

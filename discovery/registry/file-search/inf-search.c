@@ -1,4 +1,4 @@
-#include "discovery/registry/inf-search.h"
+#include "discovery/registry/file-search/inf-search.h"
 
 #include "discovery/registry/inf-registry-messages.h"
 
