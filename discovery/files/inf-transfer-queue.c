@@ -1,7 +1,7 @@
 #include "discovery/files/inf-transfer-queue.h"
 
 #include "common/inf-error.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-finder.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -14,16 +14,14 @@
  *  FETCHING ───────────────────────────────────────┴─► DONE
  *
  * and from the upper two, by its owner, to CANCELLED. Those that are said to have the file are
- * asked first, and all the others when none of those gives it, or not fast enough; a number at a
- * time. Whoever says yes is a source for the fetch, which sees to it that the best of them is used.
+ * asked first, and all the others when none of those gives it, or not fast enough.
+ * Whoever says yes is a source for the fetch, which sees to it that the best of them is used.
  * A peer that lies about the length is in nobody's way: each length is a fetch of its own, and the
  * hash decides.
  *
  * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched from that
  * peer alone. */
 
-#define ASKED_AT_ONCE 32
-#define FIND_TIMEOUT_MS 5000
 #define MAX_ENDED 50
 #define MAX_LENGTHS 4
 #define MAX_OFFERS_OF_ONE 8
@@ -41,10 +39,9 @@ typedef struct
   InfTransfer told; /* first: what others see */
   InfTransferQueue *transfers;
   GCancellable *cancellable;
-  GPtrArray *to_ask;        /* of InfTransferPeer */
+  InfFileFinder *finder;    /* NULL once the file is here, or the transfer has ended */
   GPtrArray *sources;       /* of Source */
   GPtrArray *attempts;      /* of Attempt, one for each length that was told */
-  guint n_asked;            /* that have not answered yet */
   gboolean asks_all;        /* and not only those that are said to have it */
   gint64 fetching_since_us; /* when somebody was found who has it */
   InfCopy *saving;          /* NULL unless it is here and being kept */
@@ -105,7 +102,7 @@ work_clear (gpointer data)
   Work *work = data;
 
   g_clear_object (&work->cancellable);
-  g_clear_pointer (&work->to_ask, g_ptr_array_unref);
+  g_clear_pointer (&work->finder, inf_file_finder_free);
   g_clear_pointer (&work->sources, g_ptr_array_unref);
   g_clear_pointer (&work->attempts, g_ptr_array_unref);
   g_clear_pointer (&work->saving, inf_copy_unref);
@@ -122,7 +119,7 @@ work_unref (gpointer work)
   g_rc_box_release_full (work, work_clear);
 }
 
-/* For who comes back to it later: answers may still be on their way to a transfer that nobody lists
+/* For who comes back to it later: a fetch may still end for a transfer that nobody lists
  * any more. */
 static Work *
 work_hold (Work *work)
@@ -236,6 +233,7 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   g_free (work->told.message);
   work->told.message = g_strdup (message);
   work->told.ended_unix_us = g_get_real_time ();
+  g_clear_pointer (&work->finder, inf_file_finder_free);
   g_cancellable_cancel (work->cancellable);
   if (!work->sender)
     inf_store_unpin (self->store, &work->told.object);
@@ -330,6 +328,7 @@ arrive (Work *work)
 {
   InfStoreObject object;
 
+  g_clear_pointer (&work->finder, inf_file_finder_free);
   /* other lengths were lies */
   g_cancellable_cancel (work->cancellable);
   if (inf_store_look (work->transfers->store, &work->told.object, &object))
@@ -453,49 +452,16 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   inf_files_make_resumable (files, attempt->fetch);
 }
 
-typedef struct
-{
-  Work *work;
-  InfTransferPeer *peer;
-} Question;
-
 static void
-on_answer (GObject *source, GAsyncResult *result, gpointer user_data)
+on_answered (InfTransferPeer *holder, const InfFileFound *found, gpointer user_data)
 {
-  Question *question = user_data;
-  Work *work = question->work;
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-  InfFileFound found = { 0 };
+  Work *work = work_hold (user_data);
 
-  work->n_asked--;
-  if (!reply || !inf_file_found_decode (&found, reply, &error))
-    g_info ("%s was not asked for a file: %s", question->peer->name, error->message);
-  if (!has_ended (work) && !work->saving && found.is_here)
-    add_source (work, g_steal_pointer (&question->peer), &found);
-  if (!has_ended (work) && !work->saving)
+  if (holder)
+    add_source (work, holder, found);
+  if (work->finder)
     look_on (work);
-  inf_transfer_peer_free (question->peer);
   work_release (work);
-  g_free (question);
-}
-
-/* Asks further peers, also while one sends, as another may be better. */
-static void
-ask (Work *work)
-{
-  InfTransferQueue *self = work->transfers;
-  g_autoptr (GBytes) request = inf_file_find_encode (&work->told.object);
-
-  while (work->to_ask->len > 0 && work->n_asked < ASKED_AT_ONCE)
-    {
-      Question *question = g_new0 (Question, 1);
-      question->work = work_hold (work);
-      question->peer = g_ptr_array_steal_index_fast (work->to_ask, 0);
-      work->n_asked++;
-      inf_links_call_async (self->links, question->peer->endpoint, INF_METHOD_FILES_FIND, request,
-                            FIND_TIMEOUT_MS, work->cancellable, on_answer, question);
-    }
 }
 
 /* Those that were asked already are asked once more, which costs less than to remember them. */
@@ -505,21 +471,20 @@ ask_all (Work *work)
   if (work->asks_all)
     return;
   work->asks_all = TRUE;
-  g_ptr_array_unref (work->to_ask);
-  work->to_ask = work->transfers->peers (work->transfers->peers_data);
-  ask (work);
+  g_autoptr (GPtrArray) peers = work->transfers->peers (work->transfers->peers_data);
+  while (peers->len > 0)
+    inf_file_finder_ask (work->finder, g_ptr_array_steal_index_fast (peers, 0));
 }
 
 /* Gives up when nobody is left. */
 static void
 look_on (Work *work)
 {
-  ask (work);
   if (work->attempts->len > 0)
     return;
-  if (work->n_asked == 0)
+  if (!inf_file_finder_is_asking (work->finder))
     ask_all (work);
-  if (work->n_asked == 0)
+  if (!inf_file_finder_is_asking (work->finder))
     {
       g_autofree char *problem = g_steal_pointer (&work->told.message);
       end_transfer (work, INF_TRANSFER_FAILED,
@@ -537,7 +502,7 @@ begin_later (gpointer user_data)
 {
   Work *work = user_data;
 
-  if (has_ended (work))
+  if (!work->finder)
     return G_SOURCE_REMOVE;
   if (inf_store_has (work->transfers->store, &work->told.object))
     arrive (work);
@@ -575,7 +540,7 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
 
   work->transfers = transfers;
   work->cancellable = g_cancellable_new ();
-  work->to_ask = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_transfer_peer_free);
+  work->finder = inf_file_finder_new (transfers->links, object, on_answered, work);
   work->sources = g_ptr_array_new_with_free_func (source_free);
   work->attempts = g_ptr_array_new ();
   work->has_own_name = *name != '\0';
@@ -630,8 +595,8 @@ inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPe
   for (guint i = 0; i < transfers->works->len; i++)
     {
       Work *work = transfers->works->pdata[i];
-      if (work->told.id == id)
-        g_ptr_array_add (work->to_ask, g_steal_pointer (&peer));
+      if (work->told.id == id && work->finder)
+        inf_file_finder_ask (work->finder, g_steal_pointer (&peer));
     }
   inf_transfer_peer_free (peer);
 }
