@@ -53,7 +53,6 @@ def measure(options, lab, ssh_config):
     sides = {
         "job": [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe],
         "ssh": [*lab.enter(near), probe, "127.0.0.1", str(FORWARDED_PORT)],
-        "relay": tls_relay.command(lab, options.build_dir, near, far),
         "loopback": tls_relay.command(lab, options.build_dir, near, near),
         "veth": [*lab.enter(near), probe, lab.addresses[far], str(SERVED_PORT)],
     }
@@ -66,11 +65,20 @@ def measure(options, lab, ssh_config):
                     for _ in range(options.rounds)]
 
 
+def measure_ranks(options, lab):
+    """Each round has the relays right after the ranks, as a machine's speed can change within seconds."""
+    probe = os.path.join(os.path.abspath(options.build_dir), "bench", "job-network-probe")
+    job = [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe, "mpi"]
+    relay = tls_relay.command(lab, options.build_dir, *lab.hosts[1:3])
+    return [{"job": figures(run(job)), "relay": figures(run(relay))} for _ in range(options.rank_rounds)]
+
+
 def row(rounds, what, unit, reach, ours, side, theirs):
     return rows.Row(what, unit,
                     statistics.median(each["job"][ours] for each in rounds),
                     statistics.median(each[side][theirs] for each in rounds),
-                    statistics.median(each["job"][ours] / each[side][theirs] for each in rounds), reach)
+                    statistics.median(each["job"][ours] / each[side][theirs] for each in rounds), reach,
+                    [each["job"][ours] for each in rounds], [each[side][theirs] for each in rounds])
 
 
 def beside(rounds):
@@ -85,20 +93,22 @@ def beside(rounds):
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install OpenSSH's server if it is missing")
+    parser.add_argument("--rank-rounds", type=int, default=21, help="how often the ranks and the relays run")
     options = parser.parse_args()
     openssh.ensure(options.install)
     with LabGrid(options.build_dir, n_hosts=3) as lab:
         with openssh.Servers(lab, lab.hosts[1:]) as servers:
             rounds = measure(options, lab, servers.client_config)
+        ranks = measure_ranks(options, lab)
     beside(rounds)
     table = [
         row(rounds, "1-byte TCP round trip over the job network; ssh -L", "us", "<= 1.1",
             "tcp_us", "ssh", "tcp_us"),
         row(rounds, "1 GiB over TCP over the job network; ssh -L", "MiB/s", ">= 1.2",
             "tcp_mib_s", "ssh", "tcp_mib_s"),
-        row(rounds, "1 byte between ranks there and back; bare TLS relays", "us", "<= 1.5",
+        row(ranks, "1 byte between ranks there and back; bare TLS relays", "us", "<= 1.5",
             "mpi_us", "relay", "relay_us"),
-        row(rounds, "1 MiB between ranks there and back; bare TLS relays", "MiB/s", ">= 0.85",
+        row(ranks, "1 MiB between ranks there and back; bare TLS relays", "MiB/s", ">= 0.85",
             "mpi_mib_s", "relay", "relay_mib_s")]
     return rows.finish(table, options.json)
 

@@ -1,7 +1,7 @@
 /* Measures the network between two hosts: as a job on two of them, or by itself as either end of
  * another path between them, to compare.
  *
- *   job-network-probe                       the job: prints tcp_us, tcp_mib_s, mpi_us, mpi_mib_s
+ *   job-network-probe                       the job: prints tcp_us and tcp_mib_s
  *   job-network-probe mpi                   any MPI job: mpi_us, mpi_mib_s, stream_mib_s
  *   job-network-probe serve ADDRESS PORT    answers, one connection after the other
  *   job-network-probe ADDRESS PORT          prints tcp_us and tcp_mib_s of that path
@@ -18,8 +18,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ROUND_TRIPS 20000
-#define BLOCK_ROUND_TRIPS 200
+#define ROUND_TRIPS 5000
+#define BLOCK_ROUND_TRIPS 100
 #define WARM_UP_ROUNDS 1000
 #define MIB 1024
 #define BLOCK_BYTES (1024 * 1024)
@@ -172,7 +172,7 @@ measure_mpi (void)
   MPI_Finalize ();
 }
 
-/* Sockets first and MPI afterwards, since a rank that waits in MPI would take the processor. */
+/* Without MPI, since a rank that waits in it would take the processor. */
 static void
 be_the_job (void)
 {
@@ -190,7 +190,6 @@ be_the_job (void)
   else
     /* rank 0's host is the participant before this one */
     measure_tcp (address_of (JOB_NETWORK | (index - 1), JOB_PORT));
-  measure_mpi ();
 }
 
 int

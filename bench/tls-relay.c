@@ -25,8 +25,8 @@
 #include <unistd.h>
 
 #define WARM_UP_ROUNDS 1000
-#define SMALL_ROUNDS 20000
-#define LARGE_ROUNDS 500
+#define SMALL_ROUNDS 5000
+#define LARGE_ROUNDS 100
 #define LARGE_BYTES (1024 * 1024)
 /* As much as one TLS record holds. */
 #define RECORD_BYTES 16384
