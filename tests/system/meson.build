@@ -71,6 +71,8 @@ system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, gr
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']
 # promises times, so that nothing else shall have the machine meanwhile
 alone = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
+# All others must have ended before each of those begins: one after the other, they wait only once.
+alone_priority = 3
 
 system_programs = {}
 foreach name, deps : system_tests
@@ -81,7 +83,8 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
-    depends: system_depends, is_parallel: name not in alone)
+    depends: system_depends, is_parallel: name not in alone,
+    priority: name in alone ? alone_priority : 1)
 endforeach
 
 # a grid of which a part is updated
@@ -104,7 +107,8 @@ test('grid-programs', find_program('test-programs.py'), args: meson.project_buil
 
 # a whole minute of standing still
 test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: 'slow',
-  protocol: 'tap', env: test_env, timeout: 150, depends: system_depends, is_parallel: false)
+  protocol: 'tap', env: test_env, timeout: 150, depends: system_depends, is_parallel: false,
+    priority: alone_priority)
 
 # files that take three minutes each way
 test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
@@ -127,21 +131,26 @@ test('grid-internet-slow', system_programs['inf-internet'], args: ['-m', 'slow',
 if has_apps and host_lab_test
   test('grid-host-app', python_gi, args: [host_lab_command, grid_payload],
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_host, app_schemas], is_parallel: false)
+    depends: [system_depends, infinity_host, app_schemas], is_parallel: false,
+    priority: alone_priority)
   # who gets another machine
   test('grid-host-move', python_gi, args: host_move_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [grid_programs, infinity_host, app_schemas], is_parallel: false)
+    depends: [grid_programs, infinity_host, app_schemas], is_parallel: false,
+    priority: alone_priority)
   # and a grid as one who runs jobs on it sees it
   test('grid-client-app', python_gi, args: client_lab_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, app_schemas], is_parallel: false)
+    depends: [system_depends, infinity_client, app_schemas], is_parallel: false,
+    priority: alone_priority)
   test('grid-client-work', python_gi,
     args: [client_work_command, task_programs[0], reference_sum_product, grid_payload],
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false)
+    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false,
+    priority: alone_priority)
   # two people who use them
   test('grid-chat-apps', python_gi, args: chat_apps_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false)
+    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false,
+    priority: alone_priority)
 endif

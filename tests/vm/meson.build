@@ -6,5 +6,5 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 
 # A machine boots for it; the first time, its disk has to be made.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
-  suite: 'vm', protocol: 'tap', env: test_env, timeout: 300,
+  suite: 'vm', protocol: 'tap', env: test_env, timeout: 300, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, grid_payload])
