@@ -186,7 +186,8 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
       || !is_text (head, size_bytes))
     return fail (error, "it has control characters");
   g_autofree char *text = g_strndup (head, size_bytes - 4);
-  g_auto (GStrv) lines = g_strsplit (text, "\r\n", -1);
+  /* Some clients send an empty line after a body (RFC 9112, 2.2). */
+  g_auto (GStrv) lines = g_strsplit (text + (g_str_has_prefix (text, "\r\n") ? 2 : 0), "\r\n", -1);
   if (!lines[0] || !read_first_line (&parsed, lines[0], error))
     return lines[0] ? FALSE : fail (error, "it is empty");
   for (guint i = 1; lines[i]; i++)

@@ -36,6 +36,8 @@ test_what_the_server_gets (void)
       "Upgrade: h2c\r\nContent-Length: 3\r\n\r\n",
       "example.org", 80,
       "GET /a?b HTTP/1.1\r\nHost: example.org\r\nUser-Agent: x\r\nContent-Length: 3\r\n\r\n");
+  expect ("\r\nGET http://example.org/ HTTP/1.1\r\n\r\n", "example.org", 80,
+          "GET / HTTP/1.1\r\nHost: example.org\r\n\r\n");
   expect ("HEAD http://example.org:8080 HTTP/1.0\r\n\r\n", "example.org", 8080,
           "HEAD / HTTP/1.0\r\nHost: example.org:8080\r\nConnection: close\r\n\r\n");
   expect ("GET http://example.org.?q HTTP/1.1\r\nconnection: Close\r\n\r\n", "example.org", 80,
