@@ -20,6 +20,7 @@ grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infini
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
+grid_garble = shared_module('grid-garble', 'fixture/grid-garble.c', name_prefix: '')
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
 grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
@@ -65,7 +66,7 @@ system_tests = {
   'inf-udp-blocked': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_halt, grid_stranger, reference_sum_product, system_mpi]
+  grid_garble, grid_halt, grid_stranger, reference_sum_product, system_mpi]
 
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']

@@ -231,6 +231,69 @@ test_hosts_stage_each_other (void)
       "read month bytes < $INFINITY_HOME/traffic; test $bytes -lt $((3 * $(stat -c %s numbers)))");
 }
 
+/* oak shares the numbers, and does what fixture/grid-garble.c says. */
+static Grid *
+start_with_garbler (guint n_hosts)
+{
+  Grid *grid = grid_start (n_hosts);
+  g_autofree char *module = grid_built ("tests/system/grid-garble.so");
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *script = g_strdup_printf (
+      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' daemon start",
+      module, infinity);
+
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_await_node_gone (grid, "oak");
+  shell (grid, "oak", script);
+  grid_await_peers (grid);
+  share_numbers (grid);
+  return grid;
+}
+
+static void
+test_a_chunk_is_damaged_in_flight (void)
+{
+  g_autoptr (Grid) grid = start_with_garbler (2);
+
+  shell (grid, "oak", "touch garble");
+  grid_must (grid, "elm", "files", "get", "numbers", NULL);
+  shell (grid, "oak", "test ! -e garble");
+  shell (grid, "elm", "seq 2000000 | cmp - ~/numbers");
+}
+
+static void
+test_a_holder_lies (void)
+{
+  g_autoptr (Grid) grid = start_with_garbler (3);
+
+  shell (grid, "oak", "touch lie");
+  grid_refused (grid, 1, "something other than", "elm", "files", "get", "numbers", NULL);
+  shell (grid, "elm", "test ! -e ~/numbers");
+  shell (grid, "ash", "seq 2000000 > numbers");
+  grid_must (grid, "ash", "files", "add", "/tmp/numbers", NULL);
+  grid_must (grid, "elm", "files", "get", "numbers", NULL);
+  shell (grid, "elm", "seq 2000000 | cmp - ~/numbers");
+}
+
+static void
+test_two_fetch_from_each_other (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  share_numbers (grid);
+  shell (grid, "elm", "seq 2 2000000 > others");
+  g_autoptr (GridResult) added = grid_call (grid, "elm", "files", "add", "/tmp/others", NULL);
+  g_autofree char *hash = g_strndup (added->out, 64);
+  grid_must (grid, "oak", "host", "set", "--upload", "200K", NULL);
+  InfLabProcess *get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
+  await_transfer (grid, "fetching", 1);
+  grid_must (grid, "oak", "files", "get", "--to", "/tmp/others", hash, NULL);
+  grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);
+  g_assert_cmpint (grid_await_exit (get), ==, 0);
+  shell (grid, "oak", "seq 2 2000000 | cmp - others");
+  shell (grid, "elm", "seq 2000000 | cmp - ~/numbers");
+}
+
 static void
 add_tests (void)
 {
@@ -240,6 +303,9 @@ add_tests (void)
   g_test_add_func ("/sharing/interrupted-transfers-give-way-on-a-full-disk",
                    test_interrupted_transfers_give_way_on_a_full_disk);
   g_test_add_func ("/sharing/a-receiver-is-asked", test_a_receiver_is_asked);
+  g_test_add_func ("/sharing/a-chunk-is-damaged-in-flight", test_a_chunk_is_damaged_in_flight);
+  g_test_add_func ("/sharing/a-holder-lies", test_a_holder_lies);
+  g_test_add_func ("/sharing/two-fetch-from-each-other", test_two_fetch_from_each_other);
   g_test_add_func ("/sharing/hosts-stage-each-other", test_hosts_stage_each_other);
 }
 
