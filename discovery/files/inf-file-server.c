@@ -37,6 +37,7 @@ typedef struct
   InfChunkUpload *chunks;
   InfObjectId id;
   const InfPartialOffer *offer; /* NULL unless this node is still fetching it */
+  gboolean is_fellow;
   gboolean has_joined;
   gboolean is_seated;
   InfSeat seat;
@@ -266,7 +267,8 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
       || !inf_chunk_request_decode (&request, inf_link_incoming_get_header (incoming), error))
     return FALSE;
   served->id = request.object.id;
-  if (request.is_to_fellow)
+  served->is_fellow = request.is_to_fellow;
+  if (served->is_fellow)
     {
       if (!(served->offer = find_offer (self, &request)))
         return refuse_as_missing (error);
@@ -413,6 +415,26 @@ inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, g
       if (!is_complete)
         g_ptr_array_remove_index (server->served, i - 1);
     }
+}
+
+/* Ends what fellows still get of a complete object: its file is about to be a job's to write in. */
+void
+inf_file_server_dismiss_fellows (InfFileServer *server, const InfObjectId *id)
+{
+  for (guint i = server->served->len; i > 0; i--)
+    {
+      const Served *served = server->served->pdata[i - 1];
+      if (served->is_fellow && !served->offer && inf_object_id_equal (&served->id, id))
+        g_ptr_array_remove_index (server->served, i - 1);
+    }
+}
+
+/* Returns: whether an object is shared, or granted to that peer */
+gboolean
+inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id, const InfObjectId *id)
+{
+  return inf_store_is_granted (server->store, id, peer_id) || !server->is_shared
+         || server->is_shared (id, server->user_data);
 }
 
 /* Returns: the monotonic time at which a peer last took something of what it had asked for; 0:

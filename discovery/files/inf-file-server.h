@@ -40,7 +40,10 @@ void inf_file_server_offer (InfFileServer *server, const InfPartialOffer *offer)
 void inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, guint index);
 void inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer,
                                gboolean is_complete);
+void inf_file_server_dismiss_fellows (InfFileServer *server, const InfObjectId *id);
 
+gboolean inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id,
+                                 const InfObjectId *id);
 gint64 inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id);
 
 G_END_DECLS

@@ -16,7 +16,10 @@ struct _InfFiles
 {
   GObject parent;
 
-  InfSwarmContext context;
+  InfFiles *service;       /* NULL in the service itself; else this fetches for one client */
+  InfPeerId client;        /* that one */
+  GHashTable *clients;     /* InfPeerId → InfFiles, borrowed */
+  InfSwarmContext context; /* what it points to is the service's */
   InfFilesOwner owner;
   InfFetchPlan *plan;
   GHashTable *requests; /* the plan's number → Request */
@@ -63,6 +66,18 @@ static void advance (InfFiles *self);
 static void on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data);
 
 static void
+clear_service (InfFiles *self)
+{
+  if (self->owner.destroy)
+    self->owner.destroy (self->owner.locate_data);
+  inf_file_server_free (self->context.server);
+  g_hash_table_unref (self->context.marked);
+  inf_traffic_unref (self->context.traffic);
+  inf_store_unref (self->context.store);
+  g_object_unref (self->context.links);
+}
+
+static void
 inf_files_finalize (GObject *object)
 {
   InfFiles *self = INF_FILES (object);
@@ -73,13 +88,12 @@ inf_files_finalize (GObject *object)
   g_hash_table_unref (self->sources);
   g_hash_table_unref (self->swarms);
   inf_fetch_plan_free (self->plan);
-  if (self->owner.destroy)
-    self->owner.destroy (self->owner.locate_data);
-  inf_file_server_free (self->context.server);
-  g_hash_table_unref (self->context.marked);
-  inf_traffic_unref (self->context.traffic);
-  inf_store_unref (self->context.store);
-  g_object_unref (self->context.links);
+  g_hash_table_unref (self->clients);
+  if (self->service)
+    g_hash_table_remove (self->service->clients, &self->client);
+  else
+    clear_service (self);
+  g_clear_object (&self->service);
   G_OBJECT_CLASS (inf_files_parent_class)->finalize (object);
 }
 
@@ -93,6 +107,7 @@ static void
 inf_files_init (InfFiles *self)
 {
   self->plan = inf_fetch_plan_new ();
+  self->clients = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->requests = g_hash_table_new (NULL, NULL);
   self->fetches = g_hash_table_new (NULL, NULL);
   self->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
@@ -144,6 +159,40 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner)
     .user_data = self,
   };
   return self;
+}
+
+/**
+ * inf_files_ref_for_client:
+ * @files: the service
+ * @client: a peer whose job will read what is fetched
+ *
+ * To know a hash must not be enough to get another job's file. So what a client could not fetch
+ * from this node, it has to send, also when that is here or on its way for somebody else.
+ *
+ * Returns: (transfer full): for inf_files_fetch_async(); shared by that client's jobs
+ */
+InfFiles *
+inf_files_ref_for_client (InfFiles *files, const InfPeerId *client)
+{
+  InfFiles *self = g_hash_table_lookup (files->clients, client);
+
+  if (self)
+    return g_object_ref (self);
+  self = g_object_new (INF_TYPE_FILES, NULL);
+  self->service = g_object_ref (files);
+  self->client = *client;
+  self->owner = files->owner;
+  self->context = files->context;
+  self->context.user_data = self;
+  g_hash_table_insert (files->clients, &self->client, self);
+  return self;
+}
+
+/* See inf_file_server_dismiss_fellows(). */
+void
+inf_files_dismiss_fellows (InfFiles *files, const InfObjectId *id)
+{
+  inf_file_server_dismiss_fellows (files->context.server, id);
 }
 
 /* See inf_file_server_get_served_us(). */
@@ -283,6 +332,13 @@ stop_request (InfFiles *self, guint id)
 
 /* Fetches: what others here want */
 
+static gboolean
+is_at_hand (InfFiles *self, const InfObjectId *id)
+{
+  return inf_store_owns (self->context.store, id)
+         && (!self->service || inf_file_server_admits (self->context.server, &self->client, id));
+}
+
 /* Gives the next large objects their turn, in a swarm of their own or in that of another fetch. */
 static void
 join_swarms (InfFiles *self, Fetch *fetch)
@@ -293,7 +349,7 @@ join_swarms (InfFiles *self, Fetch *fetch)
       InfSwarm *swarm = g_hash_table_lookup (self->swarms, &object);
 
       g_array_set_size (fetch->large, fetch->large->len - 1);
-      if (inf_store_owns (self->context.store, &object.id))
+      if (is_at_hand (self, &object.id))
         {
           fetch->settled.got_bytes += object.size_bytes;
           continue;
@@ -541,8 +597,7 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       const InfObject *object = &objects[i];
       gboolean is_large = sends_chunks && inf_object_is_chunked (object->size_bytes);
 
-      if (!g_hash_table_add (seen, (gpointer)object)
-          || inf_store_owns (files->context.store, &object->id))
+      if (!g_hash_table_add (seen, (gpointer)object) || is_at_hand (files, &object->id))
         continue;
       g_array_append_vals (is_large ? fetch->large : small, object, 1);
       fetch->settled.size_bytes += object->size_bytes;

@@ -50,6 +50,7 @@ typedef struct
 } InfFilesOwner;
 
 InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner);
+InfFiles *inf_files_ref_for_client (InfFiles *files, const InfPeerId *client);
 
 guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
                              guint n_objects, GCancellable *cancellable,
@@ -58,6 +59,7 @@ guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObje
 gboolean inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error);
 void inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source);
 void inf_files_make_resumable (InfFiles *files, guint fetch);
+void inf_files_dismiss_fellows (InfFiles *files, const InfObjectId *id);
 
 InfTraffic *inf_files_get_traffic (InfFiles *files);
 gint64 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id);

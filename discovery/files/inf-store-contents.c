@@ -278,6 +278,32 @@ name_without_replacing (const char *temporary, const char *path)
   return link (temporary, path) == 0 && g_unlink (temporary) == 0;
 }
 
+/**
+ * inf_store_move_out:
+ * @store: a store
+ * @id: an object that the caller has pinned once, and still has to let go of
+ * @path: a new name on the store's file system
+ *
+ * Gives the caller the object's very file, where nobody else needs it. Fellows may still be reading
+ * it: see inf_files_dismiss_fellows().
+ *
+ * Returns: whether it has moved; else nothing has changed, and the caller makes a copy
+ */
+gboolean
+inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path)
+{
+  g_autofree char *stored = inf_store_get_path (store, id);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  struct stat info;
+
+  if (GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id)) != 1
+      || !g_hash_table_contains (store->verified, id) || lstat (stored, &info) != 0
+      || !S_ISREG (info.st_mode) || info.st_nlink != 1 || !name_without_replacing (stored, path))
+    return FALSE;
+  inf_store_tell (store, id, FALSE);
+  return TRUE;
+}
+
 static gboolean
 copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCopy *copy,
                GError **error)

@@ -16,6 +16,7 @@ typedef struct
 {
   InfHostLease *lease;
   InfLinkCall *call;
+  InfFiles *files;
   InfCopy *copy; /* into the directory; NULL before */
 } Staging;
 
@@ -25,6 +26,7 @@ staging_free (Staging *staging)
   if (staging->lease->copying == staging->copy)
     staging->lease->copying = NULL;
   inf_copy_unref (staging->copy);
+  g_object_unref (staging->files);
   g_object_unref (staging->lease);
   g_free (staging);
 }
@@ -91,7 +93,7 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
   Staging *staging = user_data;
   g_autoptr (GError) error = NULL;
 
-  /* the directory has copies of its own */
+  /* the directory has files of its own */
   g_clear_pointer (&staging->lease->staged, inf_store_pins_free);
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     staging_failed (staging, error);
@@ -174,7 +176,7 @@ fetch (Staging *staging)
       if (file->kind == INF_LISTED_FILE)
         add_object (objects, self->staged, &file->object);
     }
-  inf_files_fetch_async (self->context->files, self->client, (const InfObject *)objects->data,
+  inf_files_fetch_async (staging->files, self->client, (const InfObject *)objects->data,
                          objects->len, self->cancellable, on_progress, staging, on_fetched,
                          staging);
 }
@@ -241,7 +243,7 @@ fetch_list (Staging *staging)
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
   add_object (objects, self->staged, &self->prepare.list);
-  inf_files_fetch_async (self->context->files, self->client, (const InfObject *)objects->data, 1,
+  inf_files_fetch_async (staging->files, self->client, (const InfObject *)objects->data, 1,
                          self->cancellable, on_progress, staging, on_list_fetched, staging);
 }
 
@@ -305,6 +307,8 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
   Staging *staging = g_new0 (Staging, 1);
   staging->lease = g_object_ref (lease);
   staging->call = call;
+  staging->files
+      = inf_files_ref_for_client (lease->context->files, inf_endpoint_get_peer_id (lease->client));
   inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
   lease->staging_began_us = g_get_monotonic_time ();
   lease->disk_bytes = inf_host_lease_count_files (&lease->prepare);
@@ -314,6 +318,26 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
     fetch_list (staging);
   else
     fetch (staging);
+}
+
+static void
+dismiss_fellows (InfHostLease *self, const InfJobObject *object)
+{
+  InfObjectId id;
+
+  memcpy (id.bytes, object->sha256, sizeof id.bytes);
+  inf_files_dismiss_fellows (self->context->files, &id);
+}
+
+/* Before the program starts. Other hosts have read from the very files that it may write in. */
+void
+inf_host_lease_stop_passing_on (InfHostLease *lease)
+{
+  const GPtrArray *files = lease->prepare.files->files;
+
+  dismiss_fellows (lease, &lease->prepare.program);
+  for (guint i = 0; i < files->len; i++)
+    dismiss_fellows (lease, &((const InfListedFile *)files->pdata[i])->object);
 }
 
 typedef struct

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
+#include "discovery/files/inf-chunk-list.h"
 #include "grid/job/inf-job-name.h"
 #include "grid/lease/inf-stored-list.h"
 
@@ -113,6 +114,13 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   guint64 size;
 
   memcpy (id.bytes, object->sha256, sizeof id.bytes);
+  if (inf_object_is_chunked (object->size_bytes) && inf_store_move_out (store, &id, path))
+    {
+      if (chmod (path, mode) == 0)
+        return inf_copy_advance (copy, object->size_bytes, error);
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      return FALSE;
+    }
   int from = inf_store_open_object (store, &id, &size, error);
   if (from < 0)
     return FALSE;
@@ -193,7 +201,8 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
 /**
  * inf_lease_dir_fill:
  * @dir: a new directory
- * @store: holds the program and every input
+ * @store: holds the program and every input, pinned once for each name; large ones that nobody else
+ * needs leave it
  * @prepare: what belongs into it
  * @copy: (nullable): told how far it is
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED

@@ -34,6 +34,12 @@ make_store (Fixture *fixture, const char *name)
   return store;
 }
 
+static gboolean
+share_nothing (const InfObjectId *id, gpointer user_data)
+{
+  return FALSE;
+}
+
 static void
 set_up (Fixture *fixture, gconstpointer data)
 {
@@ -42,7 +48,8 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->receiver = node_new ();
   fixture->sender_store = make_store (fixture, "sender");
   fixture->receiver_store = make_store (fixture, "receiver");
-  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store, NULL);
+  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store,
+                                  &(InfFilesOwner){ .is_shared = share_nothing });
   fixture->asked = g_ptr_array_new ();
 }
 
@@ -203,6 +210,37 @@ test_an_empty_object_arrives (Fixture *fixture, gconstpointer data)
   g_assert_true (end (fixture, &result, &error));
   g_assert_no_error (error);
   g_assert_true (inf_store_has (fixture->receiver_store, &id));
+}
+
+static gboolean
+fetch_for_client (Fixture *fixture, const InfObject *object)
+{
+  InfEndpoint *client = fixture->sender->endpoint;
+  g_autoptr (InfFiles) files
+      = inf_files_ref_for_client (fixture->files, inf_endpoint_get_peer_id (client));
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_files_fetch_async (files, client, object, 1, NULL, NULL, NULL, on_result, &result);
+  wait_until (result);
+  return inf_files_fetch_finish (files, result, NULL);
+}
+
+static void
+test_a_client_gets_nothing_for_a_hash_alone (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfFiles) served = serve (fixture);
+  const gsize sizes[] = { 100, 5 << 20 };
+
+  for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
+    {
+      g_autoptr (GBytes) secret = g_bytes_new_take (g_strnfill (sizes[i], 's'), sizes[i]);
+      InfObject object = { .size_bytes = sizes[i] };
+
+      g_assert_true (inf_store_add_bytes (fixture->receiver_store, secret, &object.id, NULL));
+      g_assert_false (fetch_for_client (fixture, &object));
+      add_to_sender (fixture, g_bytes_get_data (secret, NULL), sizes[i]);
+      g_assert_true (fetch_for_client (fixture, &object));
+    }
 }
 
 static void
@@ -488,6 +526,7 @@ main (int argc, char **argv)
     { "an-early-release-gets-bare-bytes", test_an_early_release_gets_bare_bytes },
     { "holes-stay-holes", test_holes_stay_holes },
     { "two-who-want-one-share-a-transfer", test_two_who_want_one_share_a_transfer },
+    { "a-client-gets-nothing-for-a-hash-alone", test_a_client_gets_nothing_for_a_hash_alone },
     { "one-gives-up-and-the-other-does-not", test_one_gives_up_and_the_other_does_not },
     { "who-comes-after-all-gave-up-begins-anew", test_who_comes_after_all_gave_up_begins_anew },
   };

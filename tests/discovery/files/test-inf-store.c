@@ -87,6 +87,23 @@ test_adding_twice_is_one_object (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_moves_out_only_what_nobody_else_needs (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, "moved", NULL);
+  InfObjectId id;
+
+  g_assert_true (inf_store_add_file (fixture->store, fixture->file, NULL, &id, NULL, NULL));
+  inf_store_pin (fixture->store, &id);
+  g_assert_false (inf_store_move_out (fixture->store, &id, path));
+  inf_store_unpin (fixture->store, &id);
+  g_assert_false (inf_store_move_out (fixture->store, &id, fixture->file));
+  g_assert_true (inf_store_move_out (fixture->store, &id, path));
+  g_assert_false (inf_store_has (fixture->store, &id));
+  inf_store_unpin (fixture->store, &id);
+  g_assert_true (g_file_test (path, G_FILE_TEST_IS_REGULAR));
+}
+
+static void
 test_pins_are_let_go_of_together (Fixture *fixture, gconstpointer data)
 {
   InfStorePins *mine = inf_store_pins_new (fixture->store);
@@ -307,6 +324,8 @@ main (int argc, char **argv)
               test_nothing_fits_on_a_full_disk, tear_down);
   g_test_add ("/store/a-linked-file-takes-no-room-twice", Fixture, NULL, set_up,
               test_a_linked_file_takes_no_room_twice, tear_down);
+  g_test_add ("/store/moves-out-only-what-nobody-else-needs", Fixture, NULL, set_up,
+              test_moves_out_only_what_nobody_else_needs, tear_down);
   g_test_add_func ("/store/request-round-trip", test_request_round_trip);
   return g_test_run ();
 }
