@@ -14,13 +14,15 @@ import subprocess
 import sys
 import time
 
+import bare_bus
 import lab_grid
 import rows
 
-from gi.repository import Gio, GLib
+from gi.repository import GLib
 
 N_SUPERNODES = 8
 FOUND_TIMEOUT_S = 60
+PAUSE_S = 0.002  # before each search, since a member may ask 500 times a second; and so before each echo
 ECHO_PORT = 7
 KIND_OF_FILES_LIST = 73  # as discovery/files/inf-owner-files.c has it
 
@@ -49,15 +51,16 @@ def fill(host, n_files):
 
 def probe(n_searches, n_files, hosts):
     """In the host that looks: prints how long the searches took in the middle, in milliseconds."""
-    connection = Gio.DBusConnection.new_for_address_sync(
-        f"unix:path={os.environ['INFINITY_HOME']}/bus", Gio.DBusConnectionFlags.AUTHENTICATION_CLIENT, None, None)
+    connection = bare_bus.Connection()
 
     def search(host, number):
         term = hashlib.sha256(content(host, number)).hexdigest()
+        call = bare_bus.encode("Files1", "Search", GLib.Variant("(as)", ([term],)))
+        time.sleep(PAUSE_S)
         began = time.monotonic()
-        found, _ = connection.call_sync(None, "/org/infinitygrid", "org.infinitygrid.Files1", "Search",
-                                        GLib.Variant("(as)", ([term],)), None, 0, 10000, None).unpack()
-        return (time.monotonic() - began) * 1000, [each["peer-name"] for each in found] == [host]
+        reply = connection.call(call)
+        took_ms = (time.monotonic() - began) * 1000
+        return took_ms, [each["peer-name"] for each in bare_bus.decode(reply)[0]] == [host]
 
     deadline = time.monotonic() + FOUND_TIMEOUT_S
     while not all(search(host, n_files - 1)[1] for host in hosts):
@@ -87,6 +90,7 @@ def ping(n_times, addresses):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as here:
         here.settimeout(10)
         for _ in range(n_times):
+            time.sleep(PAUSE_S)
             began = time.monotonic()
             for address in addresses:
                 here.sendto(b"x" * 150, (address, ECHO_PORT))

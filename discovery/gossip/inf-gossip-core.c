@@ -69,25 +69,6 @@ find_key (guint64 hint, gpointer data)
   return inf_swim_find_key (core->swim, hint);
 }
 
-/* What is called out to everybody near needs no hello's introduction: only those who know the
- * sender can do something with it, and they know its key. */
-static void
-receive_multicast (InfGossipCore *core, const InfOpened *opened, const InfAddress *from,
-                   gint64 now_us)
-{
-  const InfPublicKey *sender = inf_swim_find_key (core->swim, opened->sender_hint);
-
-  if (!sender || !inf_swim_is_supernode (core->swim) || !inf_sealer_is_new (core->sealer, opened))
-    return;
-  if (!inf_sealer_accept_first (core->sealer, opened, sender))
-    {
-      inf_source_limiter_blame (core->limiter, from, now_us);
-      return;
-    }
-  inf_source_limiter_praise (core->limiter, from, now_us);
-  inf_swim_receive_multicast (core->swim, opened->sender_hint, opened->payload);
-}
-
 static void
 receive_first_contact (InfGossipCore *core, const InfOpened *opened, const InfAddress *from,
                        gint64 now_us)
@@ -116,14 +97,16 @@ receive (InfGossipCore *core, const guint8 *data, gsize size_bytes, const InfAdd
     return;
   if (opened.is_first_contact)
     {
-      if (inf_swim_is_message (opened.payload))
-        receive_multicast (core, &opened, from, now_us);
-      else
+      /* earlier releases call out searches so, and ask directly when nobody answers */
+      if (!inf_swim_is_message (opened.payload))
         receive_first_contact (core, &opened, from, now_us);
       return;
     }
   inf_source_limiter_praise (core->limiter, from, now_us);
-  inf_swim_receive (core->swim, opened.sender_hint, opened.payload, from, now_us);
+  if (!opened.is_multicast)
+    inf_swim_receive (core->swim, opened.sender_hint, opened.payload, from, now_us);
+  else if (inf_swim_is_message (opened.payload))
+    inf_swim_receive_multicast (core->swim, opened.sender_hint, opened.payload);
 }
 
 /**
@@ -174,6 +157,31 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
 
   if (peer)
     inf_sealer_learn_session (core->sealer, hint, inf_record_get_session (peer->record));
+}
+
+/**
+ * inf_gossip_core_seal_multicast:
+ * @core: a core
+ * @to: (element-type InfPeerId): members; those that are not known get nothing
+ * @message: a search
+ *
+ * Returns: (transfer full) (nullable): one datagram for all of them; %NULL where they are too many
+ */
+GBytes *
+inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *message)
+{
+  g_autoptr (GPtrArray) keys = g_ptr_array_new ();
+
+  for (guint i = 0; i < to->len; i++)
+    {
+      const InfPeerId *id = &g_array_index (to, InfPeerId, i);
+      const InfPublicKey *key = inf_swim_find_key (core->swim, inf_peer_hint (id));
+
+      learn_session (core, id);
+      if (key)
+        g_ptr_array_add (keys, (gpointer)key);
+    }
+  return inf_sealer_seal_multicast (core->sealer, keys, message);
 }
 
 /* Puts the datagram in place of what it seals; fails where the recipient's key is none. */

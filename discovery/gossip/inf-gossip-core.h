@@ -27,6 +27,7 @@ void inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize siz
                               const InfAddress *from, gint64 now_us);
 void inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize size_bytes,
                                       const InfPeerId *peer, gint64 now_us);
+GBytes *inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *message);
 InfSwimAction *inf_gossip_core_next_action (InfGossipCore *core);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipCore, inf_gossip_core_free)

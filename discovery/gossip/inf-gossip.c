@@ -240,7 +240,7 @@ on_readable (int fd, GIOCondition condition, gpointer data)
   InfGossip *self = data;
 
   notice_absence (self);
-  inf_gossip_socket_receive (self->socket, on_datagram, self);
+  inf_gossip_socket_receive_from (fd, on_datagram, self);
   inf_gossip_take_actions (self);
   return G_SOURCE_CONTINUE;
 }
@@ -437,18 +437,23 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
 /**
  * inf_gossip_multicast:
  * @self: a gossip
- * @message: likewise, at most %INF_PAYLOAD_MAX_SIZE_BYTES
+ * @to: (element-type InfPeerId): members
+ * @message: a search
  *
- * Calls out to the supernodes that are near: members can read it, and supernodes listen.
+ * Sends one datagram to those of them that are near; all members there can read it. Where they are
+ * too many for one, each gets its own.
  */
 void
-inf_gossip_multicast (InfGossip *self, GBytes *message)
+inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
 {
   if (!self->core)
     return;
-  inf_swim_multicast_message (inf_gossip_core_get_swim (self->core), message);
-  if (!self->is_listening)
-    inf_gossip_take_actions (self);
+  g_autoptr (GBytes) datagram = inf_gossip_core_seal_multicast (self->core, to, message);
+  if (datagram)
+    inf_gossip_socket_multicast_once (self->socket, datagram);
+  else
+    for (guint i = 0; i < to->len; i++)
+      inf_gossip_send (self, &g_array_index (to, InfPeerId, i), message);
 }
 
 /**

@@ -78,6 +78,6 @@ void inf_gossip_set_supernode (InfGossip *gossip, InfSupernode supernode);
 void inf_gossip_publish_revocations (InfGossip *gossip);
 
 void inf_gossip_send (InfGossip *gossip, const InfPeerId *to, GBytes *message);
-void inf_gossip_multicast (InfGossip *gossip, GBytes *message);
+void inf_gossip_multicast (InfGossip *gossip, const GArray *to, GBytes *message);
 
 G_END_DECLS

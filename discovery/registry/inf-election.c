@@ -291,23 +291,3 @@ inf_election_list (const InfElection *supernodes, gboolean are_supernodes)
     }
   return list;
 }
-
-/**
- * inf_election_all_listen:
- * @supernodes: the supernodes
- *
- * Returns: whether nobody has an earlier release, which would take a search that is called out to
- *   everybody for a forged first contact
- */
-gboolean
-inf_election_all_listen (const InfElection *supernodes)
-{
-  GHashTableIter iter;
-  gpointer value;
-
-  g_hash_table_iter_init (&iter, supernodes->members);
-  while (g_hash_table_iter_next (&iter, NULL, &value))
-    if (((const InfPeerInfo *)value)->supernode == INF_SUPERNODE_UNKNOWN)
-      return FALSE;
-  return TRUE;
-}

@@ -39,7 +39,6 @@ void inf_election_shun (InfElection *supernodes, const InfPeerId *id, gint64 now
 
 InfPeerInfo *inf_election_look (const InfElection *supernodes, const InfPeerId *id);
 GPtrArray *inf_election_list (const InfElection *supernodes, gboolean are_supernodes);
-gboolean inf_election_all_listen (const InfElection *supernodes);
 gint64 inf_election_measure (const InfElection *supernodes, const InfPeerInfo *member,
                              gboolean *ret_is_forecast);
 

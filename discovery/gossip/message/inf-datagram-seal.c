@@ -15,6 +15,10 @@
  * recipient can compute, X25519 of their identities, or, before they know each other, under the
  * grid's; then it ends with the sender's signature, since every member has that key.
  *
+ * A multicast is sealed under the grid's key too. It ends with a tag for each recipient, under the
+ * key of that pair, and their number: an "authenticator" (Castro and Liskov 1999, 5.2), which is
+ * far quicker to check than a signature.
+ *
  * What is authenticated with a pairwise payload, but not sent, is the number of the recipient's
  * run. So whatever was sealed for an earlier run does not open, and nothing has to be remembered
  * over a crash for that; while a run lasts, a window for each sender tells what was seen.
@@ -25,6 +29,7 @@
 #define STATEMENT_SIZE_BYTES (HEADER_SIZE_BYTES + 8)
 #define TYPE_PAIRWISE 1
 #define TYPE_FIRST_CONTACT 2
+#define TYPE_MULTICAST 3
 #define FIRST_CONTEXT "infinity first contact"
 #define KEY_SIZE_BYTES crypto_aead_xchacha20poly1305_ietf_KEYBYTES
 #define NONCE_SIZE_BYTES crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
@@ -210,6 +215,16 @@ inf_sealer_learn_session (InfSealer *sealer, guint64 hint, guint64 session)
   correspondent->session = MAX (correspondent->session, session);
 }
 
+static void
+write_header (const InfSealer *sealer, guint8 type, guint64 counter,
+              guint8 ret_header[HEADER_SIZE_BYTES])
+{
+  put_u64 (ret_header, sealer->session);
+  put_u64 (ret_header + 8, counter);
+  ret_header[16] = type;
+  put_u64 (ret_header + 17, sealer->own_hint);
+}
+
 static GBytes *
 seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_session, guint64 counter,
       const guint8 *payload, gsize payload_size)
@@ -218,10 +233,7 @@ seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_sessi
   guint8 *data = g_malloc (size);
   guint8 nonce[NONCE_SIZE_BYTES], statement[STATEMENT_SIZE_BYTES];
 
-  put_u64 (data, sealer->session);
-  put_u64 (data + 8, counter);
-  data[16] = type;
-  put_u64 (data + 17, sealer->own_hint);
+  write_header (sealer, type, counter, data);
   make_nonce (data, sealer->own_hint, nonce);
   make_statement (data, recipient_session, statement);
   crypto_aead_xchacha20poly1305_ietf_encrypt (data + HEADER_SIZE_BYTES, NULL, payload, payload_size,
@@ -252,6 +264,75 @@ inf_sealer_seal (InfSealer *sealer, const InfPublicKey *recipient, GBytes *paylo
     return NULL;
   return seal (sealer, TYPE_PAIRWISE, correspondent->key, correspondent->session, ++sealer->counter,
                data, size);
+}
+
+/* Proves @payload of the datagram with the unmasked @header to one recipient. */
+static void
+make_tag (const Correspondent *other, const guint8 header[HEADER_SIZE_BYTES],
+          guint64 recipient_session, const guint8 *payload, gsize payload_size,
+          guint8 ret_tag[TAG_SIZE_BYTES])
+{
+  g_autofree guint8 *statement = g_malloc (STATEMENT_SIZE_BYTES + payload_size);
+  guint8 nonce[NONCE_SIZE_BYTES];
+
+  make_nonce (header, get_u64 (header + 17), nonce);
+  make_statement (header, recipient_session, statement);
+  memcpy (statement + STATEMENT_SIZE_BYTES, payload, payload_size);
+  crypto_aead_xchacha20poly1305_ietf_encrypt (ret_tag, NULL, NULL, 0, statement,
+                                              STATEMENT_SIZE_BYTES + payload_size, NULL, nonce,
+                                              other->key);
+}
+
+/**
+ * inf_sealer_seal_multicast:
+ * @sealer: a sealer
+ * @recipients: (element-type InfPublicKey): of certified members
+ * @payload: what is sent, not empty
+ *
+ * Returns: (transfer full) (nullable): a datagram that every member can read, and those alone take;
+ *   %NULL where it would be longer than %INF_DATAGRAM_MAX_SIZE_BYTES
+ */
+GBytes *
+inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GBytes *payload)
+{
+  guint8 header[HEADER_SIZE_BYTES],
+      plain[INF_DATAGRAM_MAX_SIZE_BYTES - INF_SEAL_OVERHEAD_BYTES] = { 0 };
+  gsize size = g_bytes_get_size (payload), end = size + (gsize)recipients->len * TAG_SIZE_BYTES;
+
+  if (end >= sizeof plain)
+    return NULL;
+  write_header (sealer, TYPE_MULTICAST, ++sealer->counter, header);
+  memcpy (plain, g_bytes_get_data (payload, NULL), size);
+  for (guint i = 0; i < recipients->len; i++)
+    {
+      InfPeerId id;
+
+      inf_peer_id_of_key (recipients->pdata[i], &id);
+      Correspondent *other = get_correspondent (sealer, inf_peer_hint (&id));
+      if (prepare_key (sealer, other, recipients->pdata[i]))
+        make_tag (other, header, other->session, plain, size, plain + size + i * TAG_SIZE_BYTES);
+    }
+  plain[end] = (guint8)recipients->len;
+  return seal (sealer, TYPE_MULTICAST, sealer->first_key, 0, sealer->counter, plain, end + 1);
+}
+
+/* Whether one of the tags at the end of @plain is for this node; takes them off @size. */
+static gboolean
+take_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const guint8 *plain,
+           gsize *size)
+{
+  guint n_tags = *size > 0 ? plain[*size - 1] : 0;
+  guint8 tag[TAG_SIZE_BYTES];
+
+  if (*size <= n_tags * TAG_SIZE_BYTES)
+    return FALSE;
+  *size -= n_tags * TAG_SIZE_BYTES + 1;
+  make_tag (get_correspondent (sealer, get_u64 (header + 17)), header, sealer->session, plain,
+            *size, tag);
+  for (guint i = 0; i < n_tags; i++)
+    if (crypto_verify_16 (tag, plain + *size + i * TAG_SIZE_BYTES) == 0)
+      return TRUE;
+  return FALSE;
 }
 
 /* What a first contact's signature is for: this payload in this datagram and no other. */
@@ -299,13 +380,15 @@ key_for (InfSealer *sealer, guint8 type, guint64 hint, InfSealerLookupFunc looku
 {
   if (type == TYPE_FIRST_CONTACT)
     return sealer->first_key;
-  if (type != TYPE_PAIRWISE)
+  if (type != TYPE_PAIRWISE && type != TYPE_MULTICAST)
     return NULL;
   const InfPublicKey *sender = lookup (hint, data);
   if (!sender)
     return NULL;
   Correspondent *correspondent = get_correspondent (sealer, hint);
-  return prepare_key (sealer, correspondent, sender) ? correspondent->key : NULL;
+  if (!prepare_key (sealer, correspondent, sender))
+    return NULL;
+  return type == TYPE_MULTICAST ? sealer->first_key : correspondent->key;
 }
 
 /* @opened is @correspondent's; FALSE if it was seen before. */
@@ -364,7 +447,10 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
     .session = get_u64 (header),
     .counter = get_u64 (header + 8),
     .is_first_contact = type == TYPE_FIRST_CONTACT,
+    .is_multicast = type == TYPE_MULTICAST,
   };
+  if (opened.is_multicast && !take_tags (sealer, header, payload, &payload_size))
+    return FALSE;
   if (opened.is_first_contact)
     {
       if (payload_size < sizeof opened.signature)

@@ -24,6 +24,7 @@ typedef struct _InfSealer InfSealer;
  * @session: the sender's run
  * @counter: the datagram's number in it
  * @is_first_contact: sealed with the grid's key: inf_sealer_accept_first() must follow
+ * @is_multicast: sealed for several, this node among them
  * @payload: (transfer full): what was sent
  *
  * An opened datagram; inf_opened_clear() frees what it holds.
@@ -34,6 +35,7 @@ typedef struct
   guint64 session;
   guint64 counter;
   gboolean is_first_contact;
+  gboolean is_multicast;
   GBytes *payload;
   guint8 signature[INF_SIGNATURE_SIZE_BYTES];
 } InfOpened;
@@ -53,6 +55,7 @@ void inf_sealer_free (InfSealer *sealer);
 void inf_sealer_learn_session (InfSealer *sealer, guint64 hint, guint64 session);
 
 GBytes *inf_sealer_seal (InfSealer *sealer, const InfPublicKey *recipient, GBytes *payload);
+GBytes *inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GBytes *payload);
 GBytes *inf_sealer_seal_first (InfSealer *sealer, GBytes *payload);
 
 gboolean inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,

@@ -246,9 +246,10 @@ prepare_batch (Slot slots[BATCH], struct mmsghdr messages[BATCH])
     }
 }
 
-/* Several at a time: under a flood the calls are what costs most. */
-static void
-receive_from (int fd, InfGossipReceiveFunc func, gpointer data)
+/* As inf_gossip_socket_receive(), from the one descriptor that is readable. Several at a time:
+ * under a flood the calls are what costs most. */
+void
+inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer data)
 {
   Slot slots[BATCH];
   struct mmsghdr messages[BATCH];
@@ -277,11 +278,24 @@ receive_from (int fd, InfGossipReceiveFunc func, gpointer data)
 void
 inf_gossip_socket_receive (InfGossipSocket *self, InfGossipReceiveFunc func, gpointer data)
 {
-  receive_from (self->ipv4_fd, func, data);
+  inf_gossip_socket_receive_from (self->ipv4_fd, func, data);
   if (self->ipv6_fd >= 0)
-    receive_from (self->ipv6_fd, func, data);
+    inf_gossip_socket_receive_from (self->ipv6_fd, func, data);
   if (self->ipv4_group)
-    receive_from (inf_multicast_group_get_fd (self->ipv4_group), func, data);
+    inf_gossip_socket_receive_from (inf_multicast_group_get_fd (self->ipv4_group), func, data);
   if (self->ipv6_group)
-    receive_from (inf_multicast_group_get_fd (self->ipv6_group), func, data);
+    inf_gossip_socket_receive_from (inf_multicast_group_get_fd (self->ipv6_group), func, data);
+}
+
+/* As inf_gossip_socket_multicast(), by IPv6 only where IPv4 takes nothing: nobody has to open it
+ * twice. For what is sent again to those who miss it. */
+void
+inf_gossip_socket_multicast_once (InfGossipSocket *self, GBytes *datagram)
+{
+  gsize n_bytes
+      = self->ipv4_group ? inf_multicast_group_send (self->ipv4_group, self->ipv4_fd, datagram) : 0;
+
+  if (n_bytes == 0 && self->ipv6_group)
+    n_bytes = inf_multicast_group_send (self->ipv6_group, self->ipv6_fd, datagram);
+  self->sent_bytes += n_bytes;
 }

@@ -35,6 +35,8 @@ void inf_gossip_socket_watch (InfGossipSocket *socket, GMainContext *context,
 void inf_gossip_socket_refresh (InfGossipSocket *socket);
 void inf_gossip_socket_send (InfGossipSocket *socket, const InfAddress *address, GBytes *datagram);
 void inf_gossip_socket_multicast (InfGossipSocket *socket, GBytes *datagram);
+void inf_gossip_socket_multicast_once (InfGossipSocket *socket, GBytes *datagram);
+void inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer data);
 void inf_gossip_socket_receive (InfGossipSocket *socket, InfGossipReceiveFunc func, gpointer data);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipSocket, inf_gossip_socket_free)

@@ -21,24 +21,6 @@ inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message)
 }
 
 /**
- * inf_swim_multicast_message:
- * @swim: a core
- * @message: what the supernodes near this node are to hear
- */
-void
-inf_swim_multicast_message (InfSwim *swim, GBytes *message)
-{
-  InfSwimAction *action;
-
-  if (swim->self.has_left || g_bytes_get_size (message) > INF_PAYLOAD_MAX_SIZE_BYTES)
-    return;
-  action = g_new0 (InfSwimAction, 1);
-  action->type = INF_SWIM_MULTICAST;
-  action->payload = g_bytes_ref (message);
-  g_queue_push_tail (&swim->actions, action);
-}
-
-/**
  * inf_swim_is_message:
  * @payload: what was in a datagram, from anyone who has the grid's key
  *
@@ -51,12 +33,6 @@ inf_swim_is_message (GBytes *payload)
 
   return inf_wire_peek_kind (g_bytes_get_data (payload, NULL), g_bytes_get_size (payload), &kind)
          && kind == INF_KIND_SEARCH;
-}
-
-gboolean
-inf_swim_is_supernode (const InfSwim *swim)
-{
-  return swim->self.supernode >= INF_SUPERNODE_ELECTED;
 }
 
 void

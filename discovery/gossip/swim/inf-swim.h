@@ -131,9 +131,7 @@ void inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us);
 void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us);
 
 void inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message);
-void inf_swim_multicast_message (InfSwim *swim, GBytes *message);
 gboolean inf_swim_is_message (GBytes *payload);
-gboolean inf_swim_is_supernode (const InfSwim *swim);
 void inf_swim_receive_multicast (InfSwim *swim, guint64 sender_hint, GBytes *payload);
 
 const InfPublicKey *inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us);

@@ -215,6 +215,18 @@ inf_search_go_on (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is
   return FALSE;
 }
 
+/* Returns: (transfer full) (element-type InfPeerId): whom its multicast is for */
+GArray *
+inf_search_list_listeners (const InfSearch *search)
+{
+  GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
+
+  for (guint i = 0; i < search->peers->len; i++)
+    if (g_array_index (search->peers, Peer, i).hears_multicast)
+      g_array_append_val (ids, g_array_index (search->peers, Peer, i).id);
+  return ids;
+}
+
 /**
  * inf_search_get_deadline_us:
  * @search: a search that is not over

@@ -25,6 +25,7 @@ gboolean inf_search_take_answer (InfSearch *search, const InfPeerId *from, GPtrA
 
 gboolean inf_search_go_on (InfSearch *search, gint64 now_us, GArray *to,
                            gboolean *ret_is_multicast);
+GArray *inf_search_list_listeners (const InfSearch *search);
 gint64 inf_search_get_deadline_us (const InfSearch *search);
 GPtrArray *inf_search_get_found (const InfSearch *search, gboolean *ret_has_more);
 

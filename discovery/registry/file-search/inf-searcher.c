@@ -117,7 +117,10 @@ go_on (InfSearcher *self, Searching *searching)
   searching->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_search_timer, searching);
   g_autoptr (GBytes) question = g_bytes_ref (searching->question);
   if (is_multicast)
-    inf_gossip_multicast (self->gossip, question);
+    {
+      g_autoptr (GArray) listeners = inf_search_list_listeners (searching->search);
+      inf_gossip_multicast (self->gossip, listeners, question);
+    }
   for (guint i = 0; i < to->len; i++)
     inf_gossip_send (self->gossip, &g_array_index (to, InfPeerId, i), question);
 }
@@ -181,13 +184,11 @@ static void
 add_peers (InfSearcher *self, InfSearch *search, gboolean are_supernodes, guint max_peers)
 {
   g_autoptr (GPtrArray) peers = inf_election_list (self->supernodes, are_supernodes);
-  gboolean all_listen = inf_election_all_listen (self->supernodes);
 
   for (guint i = 0; i < MIN (peers->len, max_peers); i++)
     {
       const InfPeerId *id = &((const InfPeerInfo *)peers->pdata[i])->id;
-      inf_search_add_peer (search, id, are_supernodes,
-                           all_listen && !g_hash_table_contains (self->deaf, id));
+      inf_search_add_peer (search, id, are_supernodes, !g_hash_table_contains (self->deaf, id));
     }
 }
 

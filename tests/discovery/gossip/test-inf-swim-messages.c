@@ -80,14 +80,16 @@ test_one_is_told (Fixture *f, gconstpointer data)
   g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
 }
 
-/* Others save themselves the signature; and whoever recorded it can't ask again. */
+/* Others have the grid's key too, but no tag; and whoever recorded it can't ask again. */
 static void
 test_supernodes_hear_multicast (Fixture *f, gconstpointer data)
 {
-  inf_swim_set_supernode (fake_net_swim (f->net, 1), INF_SUPERNODE_ELECTED, f->net->now_us);
-  fake_net_collect (f->net, 0);
-  inf_swim_multicast_message (fake_net_swim (f->net, 0), f->message);
-  g_autoptr (GBytes) datagram = take_datagram (f, INF_SWIM_MULTICAST);
+  g_autoptr (GArray) to = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
+
+  g_array_append_vals (
+      to, inf_keypair_get_peer_id (inf_membership_get_keypair (f->net->nodes[1].membership)), 1);
+  g_autoptr (GBytes) datagram
+      = inf_gossip_core_seal_multicast (f->net->nodes[0].core, to, f->message);
   g_assert_cmpuint (count_heard (f, 2, datagram), ==, 0);
   g_assert_cmpuint (count_heard (f, 1, datagram), ==, 1);
   g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
@@ -99,9 +101,11 @@ test_strangers_are_not_heard (Fixture *f, gconstpointer data)
   g_autoptr (InfKeypair) stranger = inf_keypair_generate ();
   g_autoptr (InfSealer) sealer
       = inf_sealer_new (stranger, inf_membership_get_grid (f->net->founder_membership), 1);
-  g_autoptr (GBytes) datagram = inf_sealer_seal_first (sealer, f->message);
+  g_autoptr (GPtrArray) to = g_ptr_array_new ();
 
-  inf_swim_set_supernode (fake_net_swim (f->net, 1), INF_SUPERNODE_ELECTED, f->net->now_us);
+  g_ptr_array_add (to, (gpointer)inf_keypair_get_public_key (
+                           inf_membership_get_keypair (f->net->nodes[1].membership)));
+  g_autoptr (GBytes) datagram = inf_sealer_seal_multicast (sealer, to, f->message);
   g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
 }
 

@@ -122,7 +122,6 @@ test_earlier_releases_are_none (Fixture *f, gconstpointer data)
   f->members[0]->supernode = f->members[2]->supernode = INF_SUPERNODE_UNKNOWN;
   pass (f, 5);
   assert_roles (f, "-S-S--");
-  g_assert_false (inf_election_all_listen (f->views[1]));
   g_autoptr (GPtrArray) others = inf_election_list (f->views[1], FALSE);
   g_assert_cmpuint (others->len, ==, 2);
 }
