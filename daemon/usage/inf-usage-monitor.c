@@ -12,6 +12,7 @@
 #define SECONDS_PER_HOUR 3600
 /* What two looks this close tell of a rate is noise. */
 #define SHORTEST_LOOK_US (G_USEC_PER_SEC / 2)
+#define LONGEST_READING_US (100 * G_TIME_SPAN_MILLISECOND)
 
 /* What a lease's processes used at the last look. */
 typedef struct
@@ -41,6 +42,7 @@ struct _InfUsageMonitor
   guint64 jobs_ticks; /* of all leases since the start */
   guint64 jobs_memory_bytes;
   gint64 looked_us;
+  GAsyncQueue *reading; /* where a thread will put the InfProcessTree; NULL while none reads */
 
   InfSampleRing ring;
   Baseline minute;
@@ -89,6 +91,33 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
   return usage;
 }
 
+static gpointer
+read_processes_in_thread (gpointer queue)
+{
+  g_async_queue_push (queue, inf_process_tree_read ("/proc"));
+  g_async_queue_unref (queue);
+  return NULL;
+}
+
+/* Reading /proc waits for a process that is in exec(), which may be waiting for the server of a
+ * shared folder. Returns: (transfer full) (nullable): %NULL for as long as that takes */
+static InfProcessTree *
+read_processes (InfUsageMonitor *self)
+{
+  guint64 patience_us = self->reading ? 0 : LONGEST_READING_US;
+
+  if (!self->reading)
+    {
+      self->reading = g_async_queue_new_full ((GDestroyNotify)inf_process_tree_free);
+      g_thread_unref (
+          g_thread_new ("processes", read_processes_in_thread, g_async_queue_ref (self->reading)));
+    }
+  InfProcessTree *tree = g_async_queue_timeout_pop (self->reading, patience_us);
+  if (tree)
+    g_clear_pointer (&self->reading, g_async_queue_unref);
+  return tree;
+}
+
 /* Looks at all processes below all leases, which costs some milliseconds; not at all where nothing
  * runs. */
 static void
@@ -101,7 +130,7 @@ measure_leases (InfUsageMonitor *self)
   if (now_us - self->looked_us < SHORTEST_LOOK_US)
     return;
   self->looked_us = now_us;
-  self->jobs_memory_bytes = 0;
+  guint64 memory_bytes = 0;
   for (guint i = 0; leases && i < leases->len; i++)
     {
       gint64 pid = inf_host_lease_get_pid (leases->pdata[i]);
@@ -109,14 +138,17 @@ measure_leases (InfUsageMonitor *self)
       if (pid == 0 || !inf_host_lease_holds_slots (leases->pdata[i]))
         continue;
       if (!tree)
-        tree = inf_process_tree_read ("/proc");
+        tree = read_processes (self);
+      if (!tree)
+        return;
       Usage *usage = usage_of (self, leases->pdata[i]);
       guint64 before = usage->ticks;
       inf_process_tree_sum (tree, pid, &total);
       look_at_usage (usage, &total, now_us);
       self->jobs_ticks += more_than (usage->ticks, before);
-      self->jobs_memory_bytes += total.memory_bytes;
+      memory_bytes += total.memory_bytes;
     }
+  self->jobs_memory_bytes = memory_bytes;
 }
 
 /* What open leases have earned is in no ledger yet. */
@@ -232,6 +264,7 @@ inf_usage_monitor_free (InfUsageMonitor *resources)
   g_clear_handle_id (&resources->minute_timer, g_source_remove);
   g_clear_handle_id (&resources->second_timer, g_source_remove);
   g_hash_table_unref (resources->usages);
+  g_clear_pointer (&resources->reading, g_async_queue_unref);
   inf_history_close (resources->history);
   g_free (resources);
 }
