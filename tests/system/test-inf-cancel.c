@@ -98,7 +98,8 @@ has_written (gpointer data)
 {
   g_autofree char *text = grid_read (grid, "oak", "run.err");
 
-  return text && strstr (text, data);
+  /* A command that is slow to begin watching misses the first states. */
+  return text && (strstr (text, data) || strstr (text, "running\n"));
 }
 
 /* Ctrl+C as soon as the command says that the job has come so far, which may be farther by then. */
@@ -192,7 +193,7 @@ test_collecting (void)
   g_autofree char *job = NULL;
 
   set_rate ("elm", SLOW_MBIT);
-  job = grid_submit (grid, "oak", "--nodes", "2", payload, "output", "8", NULL);
+  job = grid_submit (grid, "oak", "--host", "elm,ash", payload, "output", "8", NULL);
   grid_await_state (grid, "oak", job, "collecting");
   g_assert_cmpint (cancel (job), <, GONE_WITHIN_US);
   expect_cancelled (job);

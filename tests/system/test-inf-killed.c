@@ -71,7 +71,7 @@ test_collecting (void)
   g_autofree char *job = NULL;
 
   set_rate ("elm", SLOW_MBIT);
-  job = grid_submit (grid, "oak", "--nodes", "2", payload, "output", "8", NULL);
+  job = grid_submit (grid, "oak", "--host", "elm,ash", payload, "output", "8", NULL);
   grid_await_state (grid, "oak", job, "collecting");
   kill_submitter ();
   set_rate ("elm", 0);
