@@ -84,7 +84,7 @@ if get_option('tests')
   subdir('bench')
 
   # what `./dev demo` takes
-  alias_target('demo', infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee,
+  alias_target('demo', infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
     lab_programs, task_programs, task_forms, reference_sum_product)
 
   subdir('tests')

@@ -55,6 +55,7 @@ static const Entry entries[] = {
     G_GUINT64_CONSTANT (30) * 24 * 3600 * G_USEC_PER_SEC },
   { "MaxPrice", "max-price-ucredits", BIG_NUMBER, G_MAXINT64 },
   { "WaitForHosts", "wait-for-hosts", SWITCH, 0 },
+  { "SeparateFolders", "separate-folders", SWITCH, 0 },
   { "Internet", "internet", TEXT, 0 },
 };
 

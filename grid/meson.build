@@ -3,6 +3,7 @@ subdir('ledger')
 subdir('internet')
 subdir('job')
 subdir('lease')
+subdir('folder')
 subdir('sandbox')
 subdir('mpi')
 subdir('net')
@@ -30,6 +31,11 @@ infinity_agent = executable('infinity-agent', 'mpi/infinity-agent.c',
 
 # Started once per rank, and gone at once: plain C too.
 infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c',
+  install: true, install_dir: libexec_dir)
+
+# Either end of the folder that the hosts of a job share.
+infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
+  dependencies: grid_folder_dep,
   install: true, install_dir: libexec_dir)
 
 # One of the two processes that carry a guest's chat, in a sandbox with MPI alone.

@@ -338,6 +338,13 @@ run_submit (char **arguments, GError **error)
         &opt.env,                                                                                  \
         "Set a variable for the program; without VALUE, pass on yours (may be repeated)",          \
         "NAME[=VALUE]" },                                                                          \
+      { "separate-folders",                                                                        \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt.separate_folders,                                                                     \
+        "Give each host a /job of its own, instead of one for all",                                \
+        NULL },                                                                                    \
       { "internet",                                                                                \
         0,                                                                                         \
         0,                                                                                         \

@@ -16,10 +16,11 @@
 
 /* Options of ours: after the name of a task that has no such option they can only be a mistake. */
 static const char *const misplaced_options[]
-    = { "--nodes",     "--slots",   "--to",    "--name",   "--time-limit", "--memory",
-        "--max-price", "--retries", "--wait",  "--output", "--internet",   "--reach",
-        "--env",       "--force",   "--ranks", "--host",   "--exclude",    "--restart-files",
-        "--put" };
+    = { "--nodes",      "--slots",         "--to",        "--name",
+        "--time-limit", "--memory",        "--max-price", "--retries",
+        "--wait",       "--output",        "--internet",  "--reach",
+        "--env",        "--force",         "--ranks",     "--host",
+        "--exclude",    "--restart-files", "--put",       "--separate-folders" };
 
 typedef struct
 {
@@ -445,6 +446,8 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
         g_variant_dict_insert (spec, "replace", "b", TRUE);
     }
   g_variant_dict_insert (spec, "wait-for-hosts", "b", options->is_waiting);
+  if (options->separate_folders)
+    g_variant_dict_insert (spec, "separate-folders", "b", TRUE);
   return TRUE;
 }
 

@@ -23,6 +23,7 @@ G_BEGIN_DECLS
  * @memory: (nullable): `--memory`, as written
  * @max_price: (nullable): `--max-price`, as written
  * @env: (nullable) (array zero-terminated=1): `--env`, as written
+ * @separate_folders: `--separate-folders`
  * @internet: `--internet`
  * @reach: (nullable): `--reach`, as written
  * @is_waiting: whether the job is to wait for hosts when there are not enough
@@ -49,6 +50,7 @@ typedef struct
   char *memory;
   char *max_price;
   char **env;
+  gboolean separate_folders;
   gboolean internet;
   char *reach;
   gboolean is_waiting;

@@ -106,6 +106,7 @@ describe_obstacle (GVariant *cause)
     { "older-release", N_ ("has a release of Infinity that is too old for this one") },
     { "newer-release", N_ ("has a release of Infinity that needs a newer one here") },
     { "no-open-mpi", N_ ("has no Open MPI") },
+    { "no-shared-folder", N_ ("can’t share a job’s folder") },
     { "no-internet", N_ ("gives jobs no way to the internet") },
     { "some-internet", N_ ("lets jobs reach only some addresses of the internet") },
   };

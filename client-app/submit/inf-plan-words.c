@@ -132,6 +132,12 @@ take_remedy (InfPlanWords *words, GVariant *cause)
     take_price (words, value);
   else if (g_str_equal (field, "memory"))
     take_memory (words, value);
+  else if (g_str_equal (field, "separate-folders"))
+    {
+      words->remedy_field = "separate-folders";
+      words->remedy_value = g_strdup ("true");
+      words->remedy = g_strdup (_ ("Use Separate Folders"));
+    }
 }
 
 static void

@@ -62,6 +62,8 @@ inf_submission_get_field (const InfSubmission *self, const char *field)
     return g_strdup_printf ("%u", *number);
   if (g_str_equal (field, "waits"))
     return g_strdup (self->waits ? "true" : "false");
+  if (g_str_equal (field, "separate-folders"))
+    return g_strdup (self->separate_folders ? "true" : "false");
   if (g_str_equal (field, "internet"))
     return g_strdup (*self->internet ? "true" : "false");
   if (g_str_has_prefix (field, PARAMETER))
@@ -83,9 +85,9 @@ set_internet (InfSubmission *self, gboolean is_wanted)
  * inf_submission_set_field:
  * @self: a submission
  * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, put,
- * nodes, slots, minutes, retries, waits, internet, memory, max-price, outputs, name, to; or a
- * parameter's name after "parameter:"
- * @text: as typed; "true" or "false" of waits and internet
+ * nodes, slots, minutes, retries, waits, separate-folders, internet, memory, max-price, outputs,
+ * name, to; or a parameter's name after "parameter:"
+ * @text: as typed; "true" or "false" of a switch
  */
 void
 inf_submission_set_field (InfSubmission *self, const char *field, const char *text)
@@ -103,6 +105,8 @@ inf_submission_set_field (InfSubmission *self, const char *field, const char *te
     *number = (guint)g_ascii_strtoull (text, NULL, 10);
   else if (g_str_equal (field, "waits"))
     self->waits = g_str_equal (text, "true");
+  else if (g_str_equal (field, "separate-folders"))
+    self->separate_folders = g_str_equal (text, "true");
   else if (g_str_equal (field, "internet"))
     set_internet (self, g_str_equal (text, "true"));
   else if (g_str_has_prefix (field, PARAMETER))

@@ -197,6 +197,8 @@ build (Spec *spec, const InfSubmission *self)
   g_variant_dict_insert (&dict, "max-price-ucredits", "t", price_ucredits);
   g_variant_dict_insert (&dict, "retries", "u", self->retries);
   g_variant_dict_insert (&dict, "wait-for-hosts", "b", self->waits);
+  if (self->separate_folders)
+    g_variant_dict_insert (&dict, "separate-folders", "b", TRUE);
   return g_variant_ref_sink (g_variant_dict_end (&dict));
 }
 
@@ -357,6 +359,9 @@ take_numbers (InfSubmission *self, GVariant *spec)
   g_variant_lookup (spec, "slots", "u", &self->slots);
   g_variant_lookup (spec, "retries", "u", &self->retries);
   g_variant_lookup (spec, "wait-for-hosts", "b", &self->waits);
+  /* A task has them anyway, and the program that is chosen next shall not inherit that. */
+  if (self->kind != INF_SUBMISSION_TASK)
+    g_variant_lookup (spec, "separate-folders", "b", &self->separate_folders);
   if (g_variant_lookup (spec, "max-price-ucredits", "t", &price_ucredits) && price_ucredits)
     {
       g_free (self->max_price);

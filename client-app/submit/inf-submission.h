@@ -50,6 +50,7 @@ typedef struct
  * @minutes: the time limit
  * @retries: further attempts
  * @waits: for hosts that are not there now
+ * @separate_folders: a /job for each host
  * @memory: on each, as typed; "" for the slots' share
  * @max_price: credits an hour of each, as typed; "" for any
  * @outputs: patterns as typed, "" for all
@@ -79,6 +80,7 @@ typedef struct
   guint minutes;
   guint retries;
   gboolean waits;
+  gboolean separate_folders;
   char *memory;
   char *max_price;
   char *outputs;

@@ -15,6 +15,7 @@ struct _InfCapacity
   InfSettings settings;
   char *obstacle; /* why jobs can't be contained; NULL when they can */
   char *open_mpi_version;
+  gboolean can_share_folder;
   char **offers;
   GHashTable *allowed;       /* of InfPeerId: the clients that the owner listed */
   const char *paused_reason; /* why the owner lends nothing now; NULL when it is lent */
@@ -65,6 +66,7 @@ publish (InfCapacity *self)
   info->price_ucredits = self->settings.price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;
+  info->can_share_folder = self->can_share_folder;
   info->internet = inf_name_list_has_all (self->settings.internet.names) ? INF_PEER_INTERNET_ALL
                    : *self->settings.internet.names                      ? INF_PEER_INTERNET_SOME
                                                                          : INF_PEER_INTERNET_NONE;
@@ -195,6 +197,7 @@ inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
   capacity->settings = *settings;
   set_text (&capacity->obstacle, obstacle);
   set_text (&capacity->open_mpi_version, report->open_mpi_version);
+  capacity->can_share_folder = report->can_share_folder;
   g_strfreev (capacity->offers);
   capacity->offers = inf_machine_list_offers (settings->offers);
   fill_allowed (capacity);

@@ -370,9 +370,12 @@ collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
   Collecting *collecting = task_data;
   InfHostLease *self = collecting->lease;
   GError *error = NULL;
+  gboolean has_inputs_only
+      = self->prepare.shares_folder && self->prepare.own_index != INF_SANDBOX_FIRST_HOST_INDEX;
 
-  if (inf_lease_dir_collect (self->dir, self->context->store, collecting->pins, collecting->copy,
-                             &collecting->outputs, &error))
+  if (has_inputs_only
+      || inf_lease_dir_collect (self->dir, self->context->store, collecting->pins, collecting->copy,
+                                &collecting->outputs, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);

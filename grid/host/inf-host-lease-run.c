@@ -124,6 +124,13 @@ make_sandbox (InfHostLease *self)
   /* a host name can't have every character that a member's name has */
   if (own)
     inf_sandbox_config_set_env (config, "INFINITY_HOST", own->name);
+  if (prepare->shares_folder)
+    {
+      inf_sandbox_config_share_folder (config, inf_lease_get_terms (self->lease)->slots == 1);
+      /* HDF5 fails on a flock() that is still held, and FUSE lets go of one only after close() has
+       * returned. */
+      inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
+    }
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config, log);
   inf_sandbox_config_set_limits (config, &limits);
   return inf_host_lease_make_sandbox (self, config);

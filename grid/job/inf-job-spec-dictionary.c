@@ -28,6 +28,8 @@
  *   max-price-ucredits t
  *   retries            u
  *   wait-for-hosts     b
+ *   separate-folders   b       a /job for each host; otherwise true of tasks, and of all jobs of
+ *                              a node with INFINITY_SEPARATE_FOLDERS=1
  *   internet           s       whom on the internet it wants to reach: "*", or names; "": nobody;
  *                              otherwise "*" of tasks that are of no use without
  */
@@ -48,7 +50,7 @@ static const Key keys[] = {
   { "wait-for-hosts", "b" }, { "to", "s" },       { "internet", "s" },
   { "env", "as" },           { "replace", "b" },  { "ranks", "u" },
   { "commands", "a(usas)" }, { "hosts", "as" },   { "exclude", "as" },
-  { "restart-files", "as" }, { "put", "as" },
+  { "restart-files", "as" }, { "put", "as" },     { "separate-folders", "b" },
 };
 
 /**
@@ -175,6 +177,8 @@ inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
     g_variant_dict_insert (dict, "commands", "a(usas)", &commands);
   if (spec->replaces)
     g_variant_dict_insert (dict, "replace", "b", TRUE);
+  if (spec->separate_folders)
+    g_variant_dict_insert (dict, "separate-folders", "b", TRUE);
   if (spec->ranks > 0)
     g_variant_dict_insert (dict, "ranks", "u", spec->ranks);
   if (spec->hosts[0])
@@ -200,6 +204,7 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
       && g_variant_iter_next (commands, "(us^as)", &command.ranks, &command.program, &command.args))
     g_ptr_array_add (spec->commands, g_memdup2 (&command, sizeof command));
   g_variant_lookup (dictionary, "replace", "b", &spec->replaces);
+  g_variant_lookup (dictionary, "separate-folders", "b", &spec->separate_folders);
   g_variant_lookup (dictionary, "ranks", "u", &spec->ranks);
   inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
   inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
@@ -263,6 +268,9 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
   read_inputs (spec, dictionary);
   g_variant_lookup (dictionary, "name", "s", &spec->name);
   g_variant_lookup (dictionary, "to", "s", &spec->to);
+  /* Tasks exchange messages, not files, so any host will do for them. */
+  spec->separate_folders
+      = kind == INF_PROGRAM_BUILTIN || g_strcmp0 (g_getenv ("INFINITY_SEPARATE_FOLDERS"), "1") == 0;
   inf_job_spec_read_options (spec, dictionary);
   read_nodes_and_slots (spec, dictionary);
   g_variant_lookup (dictionary, "memory-bytes", "t", &spec->memory_bytes);

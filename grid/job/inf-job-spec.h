@@ -110,6 +110,7 @@ typedef struct
  * @max_price_ucredits: the highest price per node·second taken; 0: any
  * @retries: how many further attempts follow one that a host or a link spoiled
  * @wait_for_hosts: whether the job waits in the queue when hosts are missing, or fails at once
+ * @separate_folders: whether each host has a /job of its own, or all have the first one's
  * @internet: (nullable): whom on the internet it wants to reach (common/inf-name-list.c); %NULL:
  *   nobody
  * @needs_stdin: whether it must not run without the standard input that it was submitted with,
@@ -143,6 +144,7 @@ typedef struct
   guint64 max_price_ucredits;
   guint retries;
   gboolean wait_for_hosts;
+  gboolean separate_folders;
   char *internet;
   gboolean needs_stdin;
 

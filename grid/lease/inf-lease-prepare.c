@@ -14,6 +14,8 @@
 #define MAX_INPUTS 64
 /* An addition: of use only to releases that know the second version of INF_PROTOCOL_JOBS. */
 #define ADDITION_LIST 1
+/* Without content; sent only to hosts whose record says that they can. */
+#define ADDITION_SHARED_FOLDER 2
 #define MAX_ADDRESS_BYTES 64
 #define MAX_WARNINGS 32
 #define MAX_WARNING_BYTES 512
@@ -128,10 +130,18 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
       prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
       digest_of (&prepare->program), prepare->program.size_bytes, &inputs, prepare->memory_bytes,
       prepare->time_limit_us);
-  return has_list ? inf_wire_encode_extended (
-             INF_KIND_LEASE_PREPARE, body, ADDITION_LIST,
-             inf_file_list_name_object (&prepare->list, prepare->list_content_bytes))
-                  : inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
+  if (!has_list && !prepare->shares_folder)
+    return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
+
+  GVariantBuilder additions = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yay)"));
+  if (has_list)
+    g_variant_builder_add (&additions, "(y@ay)", ADDITION_LIST,
+                           inf_file_list_name_object (&prepare->list, prepare->list_content_bytes));
+  if (prepare->shares_folder)
+    g_variant_builder_add (&additions, "(y@ay)", ADDITION_SHARED_FOLDER,
+                           inf_wire_variant_from_data ("", 0));
+  return inf_wire_encode_with_additions (INF_KIND_LEASE_PREPARE, body,
+                                         g_variant_builder_end (&additions));
 }
 
 /* "ip:port" or "[ip]:port". Names are not taken: to resolve one would be to contact whom it likes.
@@ -289,6 +299,9 @@ inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **erro
     return FALSE;
   inf_lease_prepare_init (&found);
   list = inf_wire_find_addition (bytes, G_VARIANT_TYPE (PREPARE_TYPE), ADDITION_LIST);
+  g_autoptr (GBytes) shared
+      = inf_wire_find_addition (bytes, G_VARIANT_TYPE (PREPARE_TYPE), ADDITION_SHARED_FOLDER);
+  found.shares_folder = shared != NULL;
   if (!read_prepare (body, &found, error)
       || !inf_file_list_find_object (list, &found.list, &found.list_content_bytes, error))
     {

@@ -46,6 +46,7 @@ typedef struct
  * @list_content_bytes: how much the files on the list have together
  * @memory_bytes: limit for the whole lease; 0: the host's own
  * @time_limit_us: how long the program may run
+ * @shares_folder: whether the first host's /job is that of all
  *
  * Client to host: make the sandbox and its network, fetch the files.
  */
@@ -63,6 +64,7 @@ typedef struct
   guint64 list_content_bytes;
   guint64 memory_bytes;
   guint64 time_limit_us;
+  gboolean shares_folder;
 } InfLeasePrepare;
 
 /**

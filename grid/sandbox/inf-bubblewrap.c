@@ -102,14 +102,21 @@ add_settings (GPtrArray *argv)
 }
 
 static void
-add_system (GPtrArray *argv, InfSandboxConfig *config)
+add_programs (GPtrArray *argv)
 {
   const char *dirs[] = { "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32" };
-  const char *files[] = { "passwd", "group", "nsswitch.conf", "hosts" };
 
   add (argv, "--ro-bind", "/usr", "/usr", NULL);
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     add_system_dir (argv, dirs[i]);
+}
+
+static void
+add_system (GPtrArray *argv, InfSandboxConfig *config)
+{
+  const char *files[] = { "passwd", "group", "nsswitch.conf", "hosts" };
+
+  add_programs (argv);
   for (guint i = 0; i < G_N_ELEMENTS (etc_paths); i++)
     add (argv, "--ro-bind-try", etc_paths[i], etc_paths[i], NULL);
   for (guint i = 0; i < G_N_ELEMENTS (files); i++)
@@ -131,7 +138,9 @@ add_system (GPtrArray *argv, InfSandboxConfig *config)
 static void
 add_binds (GPtrArray *argv, InfSandboxConfig *config)
 {
-  add (argv, "--bind", INF_STAGING_DIR "/job", INF_SANDBOX_JOB_DIR, NULL);
+  add (argv, "--bind",
+       inf_sandbox_config_mounts_folder (config) ? INF_STAGING_SHARED : INF_STAGING_JOB,
+       INF_SANDBOX_JOB_DIR, NULL);
   if (*config->agent_dir)
     add (argv, "--ro-bind", INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, NULL);
   for (guint i = 0; i < config->binds->len; i++)
@@ -181,6 +190,18 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
     }
 }
 
+static void
+add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
+{
+  g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
+  g_autofree char *host_name = inf_sandbox_config_dup_name (config, config->own_index);
+
+  add (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
+       "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",
+       host_name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp", seccomp,
+       NULL);
+}
+
 /**
  * inf_bubblewrap_argv:
  * @config: the sandbox
@@ -200,13 +221,8 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
                      const char *const *env, const char *const *command)
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
-  g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
-  g_autofree char *host_name = inf_sandbox_config_dup_name (config, config->own_index);
 
-  add (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
-       "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",
-       host_name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp", seccomp,
-       NULL);
+  add_isolation (argv, config, seccomp_fd);
   add_system (argv, config);
   add_binds (argv, config);
   add_env (argv, config, env);
@@ -217,4 +233,34 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
     add (argv, *command, NULL);
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
+}
+
+/**
+ * inf_bubblewrap_folder_argv:
+ * @config: a sandbox that shares its folder
+ * @seccomp_fd: where bubblewrap finds the filter
+ *
+ * Returns: (transfer full): the command line for this host's end of the shared folder, which reads
+ *   other hosts' bytes: contained like a rank, with nothing but the job directory and libraries
+ */
+char **
+inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
+{
+  g_autofree char *server = inf_sandbox_address_text (INF_SANDBOX_FIRST_HOST_INDEX);
+  gboolean is_client = inf_sandbox_config_mounts_folder (config);
+  GPtrArray *argv = g_ptr_array_new ();
+
+  add_isolation (argv, config, seccomp_fd);
+  add_programs (argv);
+  add (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
+  add (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", "--proc", "/proc", NULL);
+  add_env (argv, config, (const char *[]){ NULL });
+  add (argv, "--remount-ro", "/proc", "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--",
+       "/infinity-folder", NULL);
+  if (is_client)
+    add (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL, NULL);
+  else
+    add (argv, "server", NULL);
+  g_ptr_array_add (argv, NULL);
+  return (char **)g_ptr_array_free (argv, FALSE);
 }

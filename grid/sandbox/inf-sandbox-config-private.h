@@ -4,9 +4,9 @@
 
 G_BEGIN_DECLS
 
-/* job directory, own index, participants, names, binds, environment, files, limits, agent directory
- */
-#define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s)"
+/* job directory, own index, participants, names, binds, environment, files, limits, agent
+ * directory, shared folder */
+#define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s(sb))"
 
 /* Also a variable of the environment and its value, or the text of a file and its path. */
 typedef struct
@@ -25,9 +25,12 @@ struct _InfSandboxConfig
   GPtrArray *env;       /* InfSandboxBind */
   GPtrArray *files;     /* InfSandboxBind */
   char *agent_dir;      /* "" without */
+  char *folder_program; /* "" where /job is not shared */
+  gboolean has_one_slot;
   InfSandboxLimits limits;
 };
 
 char *inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index);
+gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);
 
 G_END_DECLS

@@ -97,6 +97,7 @@ inf_sandbox_config_new (const char *job_dir, guint own_index)
   config->env = g_ptr_array_new_with_free_func (bind_free);
   config->files = g_ptr_array_new_with_free_func (bind_free);
   config->agent_dir = g_strdup ("");
+  config->folder_program = g_strdup ("");
   config->limits.lowest_priority = TRUE;
   return config;
 }
@@ -113,6 +114,7 @@ inf_sandbox_config_free (InfSandboxConfig *config)
   g_ptr_array_unref (config->env);
   g_ptr_array_unref (config->files);
   g_free (config->agent_dir);
+  g_free (config->folder_program);
   g_free (config);
 }
 
@@ -244,6 +246,29 @@ inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo)
 }
 
 /**
+ * inf_sandbox_config_share_folder:
+ * @config: the configuration of a host
+ * @has_one_slot: whether no more than one rank runs here
+ *
+ * The first host serves its job directory to the others. These have it as /job, and read only
+ * staged inputs from their own.
+ */
+void
+inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot)
+{
+  g_free (config->folder_program);
+  config->folder_program = inf_paths_helper ("infinity-folder");
+  config->has_one_slot = has_one_slot;
+}
+
+/* Returns: whether its /job is another host's */
+gboolean
+inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
+{
+  return *config->folder_program && config->own_index != INF_SANDBOX_FIRST_HOST_INDEX;
+}
+
+/**
  * inf_sandbox_config_add_file:
  * @config: a configuration
  * @sandbox_path: where the job sees it, read-only; absolute. What this machine has there is hidden.
@@ -289,11 +314,12 @@ inf_sandbox_config_to_variant (InfSandboxConfig *config)
   g_hash_table_iter_init (&iter, config->names);
   while (g_hash_table_iter_next (&iter, &index, &name))
     g_variant_builder_add (&names, "{us}", GPOINTER_TO_UINT (index), name);
-  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s)", config->job_dir, config->own_index,
-                        &participants, &names, write_pairs (config->binds),
+  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s(sb))", config->job_dir,
+                        config->own_index, &participants, &names, write_pairs (config->binds),
                         write_pairs (config->env), write_pairs (config->files),
                         limits->memory_bytes, limits->scratch_bytes, limits->n_processes,
-                        limits->file_bytes, limits->lowest_priority, config->agent_dir);
+                        limits->file_bytes, limits->lowest_priority, config->agent_dir,
+                        config->folder_program, config->has_one_slot);
 }
 
 static gboolean
@@ -374,14 +400,15 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   g_autoptr (GVariantIter) binds = NULL;
   g_autoptr (GVariantIter) env = NULL;
   g_autoptr (GVariantIter) files = NULL;
-  const char *job_dir, *agent_dir, *name;
+  const char *job_dir, *agent_dir, *folder_program, *name;
+  gboolean has_one_slot;
   InfSandboxLimits limits;
   guint own_index, index;
 
-  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s)", &job_dir, &own_index,
+  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s(&sb))", &job_dir, &own_index,
                  &participants, &names, &binds, &env, &files, &limits.memory_bytes,
                  &limits.scratch_bytes, &limits.n_processes, &limits.file_bytes,
-                 &limits.lowest_priority, &agent_dir);
+                 &limits.lowest_priority, &agent_dir, &folder_program, &has_one_slot);
   config = inf_sandbox_config_new (job_dir, own_index);
   while (g_variant_iter_next (participants, "u", &index))
     {
@@ -400,5 +427,8 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   read_pairs (files, config->files);
   inf_sandbox_config_set_limits (config, &limits);
   inf_sandbox_config_set_agent_dir (config, agent_dir);
+  g_free (config->folder_program);
+  config->folder_program = g_strdup (folder_program);
+  config->has_one_slot = has_one_slot;
   return check (config, error) ? g_steal_pointer (&config) : NULL;
 }

@@ -7,6 +7,7 @@ G_BEGIN_DECLS
 /* The job network's plan, the same in every job: participant 1 is the launcher, leased hosts
  * follow. Each has the address of its number in 10.77.0.0/16. */
 #define INF_SANDBOX_LAUNCHER_INDEX 1
+#define INF_SANDBOX_FIRST_HOST_INDEX 2
 #define INF_SANDBOX_MAX_INDEX 65533
 #define INF_SANDBOX_JOB_DIR "/job"
 /* Where a job finds its way to the internet, if it has one: the address after the last one's. */
@@ -54,6 +55,7 @@ void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, con
 void inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits);
 void inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir);
 void inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo);
+void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
 void inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
                                   const char *text);
 

@@ -15,6 +15,9 @@
 #define WHY_BUBBLEWRAP "shows a job its own files and this system's programs, nothing of yours"
 #define WHY_CGROUPS                                                                                \
   "the kernel keeps a job under its memory limit; without, Infinity watches and ends it"
+#define WHY_FOLDER                                                                                 \
+  "the hosts of a job share /job; without, only jobs on one host or with --separate-folders run "  \
+  "here"
 #define INSTALL "sudo apt install "
 
 static void
@@ -142,6 +145,7 @@ probe_helper (InfSandboxReport *report)
   g_autofree char *namespaces = NULL;
   g_autofree char *network = NULL;
   g_autofree char *cgroups = NULL;
+  g_autofree char *folder = NULL;
   g_autofree char *remedy = inf_namespaces_remedy ();
   const char *printed = output ? output : "";
   gboolean has_namespaces = inf_sandbox_probe_parse_line (printed, "user-namespaces", &namespaces);
@@ -154,6 +158,9 @@ probe_helper (InfSandboxReport *report)
        has_namespaces ? "sudo modprobe veth" : remedy);
   add (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups, WHY_CGROUPS,
        INSTALL "dbus-user-session");
+  report->can_share_folder = inf_sandbox_probe_parse_line (printed, "shared-folder", &folder);
+  add (report, "shared-folder", report->can_share_folder, FALSE, error ? error->message : folder,
+       WHY_FOLDER, has_namespaces ? "sudo modprobe fuse; sudo chmod 666 /dev/fuse" : remedy);
   return has_namespaces && has_network;
 }
 

@@ -6,7 +6,7 @@ G_BEGIN_DECLS
 
 /**
  * InfSandboxCapability:
- * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups" or "open-mpi"
+ * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder" or "open-mpi"
  * @works: whether it was tried and worked
  * @needed: whether a machine without it can't host
  * @found: what was found, one line ("bubblewrap 0.8.0", "unshare: Operation not permitted")
@@ -27,12 +27,14 @@ typedef struct
  * InfSandboxReport:
  * @capabilities: (element-type InfSandboxCapability): all that was tried
  * @can_contain: whether this machine can run a job without trusting it
+ * @can_share_folder: whether it can mount the /job of another host
  * @open_mpi_version: "4.1.4", "" when there is none; see inf_open_mpi_probe()
  */
 typedef struct
 {
   GPtrArray *capabilities;
   gboolean can_contain;
+  gboolean can_share_folder;
   char *open_mpi_version;
 } InfSandboxReport;
 

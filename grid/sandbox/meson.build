@@ -32,8 +32,8 @@ grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-self-test.c',
   'helper/inf-staging.c',
   include_directories: root_inc,
-  dependencies: [common_dep, seccomp_dep, systemd_dep])
+  dependencies: [common_dep, grid_folder_dep, seccomp_dep, systemd_dep])
 
 grid_sandbox_helper_dep = declare_dependency(
   link_with: grid_sandbox_helper_lib,
-  dependencies: [grid_sandbox_dep, seccomp_dep, systemd_dep])
+  dependencies: [grid_sandbox_dep, grid_folder_dep, seccomp_dep, systemd_dep])

@@ -35,7 +35,7 @@ look_new (InfJobRunner *self, const char *host, const char *path, guint64 offset
   GTask *task = g_task_new (self, self->cancellable, callback, user_data);
   Look *look = g_new0 (Look, 1);
 
-  look->host = g_strdup (host);
+  look->host = g_strdup (inf_job_get_spec (self->job)->separate_folders ? host : "");
   look->path = g_strdup (path);
   look->offset = offset;
   g_variant_builder_init (&look->files, G_VARIANT_TYPE ("a(sts)"));
@@ -43,12 +43,16 @@ look_new (InfJobRunner *self, const char *host, const char *path, guint64 offset
   return task;
 }
 
-/* Returns: (nullable): who can be asked about @host; %NULL before there is a lease */
+/* Returns: (nullable): who can be asked about @host; %NULL before there is a lease, and where its
+ * /job is another host's */
 static InfLeaseClient *
 find_client (InfJobRunner *self, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
 
+  if (!inf_job_get_spec (self->job)->separate_folders
+      && host != inf_job_get_hosts (self->job)->pdata[0])
+    return NULL;
   return client && inf_lease_client_get_lease (client) && !host->is_lost ? client : NULL;
 }
 

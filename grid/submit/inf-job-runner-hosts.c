@@ -363,6 +363,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.list_content_bytes = inf_file_list_count_bytes (self->staged->files);
   prepare.memory_bytes = spec->memory_bytes;
   prepare.time_limit_us = spec->time_limit_us;
+  prepare.shares_folder = !spec->separate_folders && inf_job_get_hosts (self->job)->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->cancellable, on_staged,
                                   inf_job_answer_new (self, round, &host->peer_id));
 }

@@ -9,12 +9,28 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* These speak of the machine's session or of its owner's directories. */
 static const char *const dropped[]
     = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME",
         "DBUS_SESSION_BUS_ADDRESS", "TMPDIR",        "INFINITY_LAB_DIR" };
+
+/* The hosts have this machine's devices. Without this one, none could take part in a job that
+ * shares its folder. */
+static gboolean
+is_fuse_open_to_all (void)
+{
+  int fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC);
+  struct stat info;
+
+  if (fd < 0)
+    return FALSE;
+  gboolean is_open = fstat (fd, &info) == 0 && (info.st_mode & S_IWOTH);
+  close (fd);
+  return is_open;
+}
 
 static char **
 make_environment (const char *host, char **base, const char *const *settings)
@@ -29,6 +45,8 @@ make_environment (const char *host, char **base, const char *const *settings)
   env = g_environ_setenv (env, "INFINITY_HOME", INF_LAB_INFINITY_HOME, TRUE);
   env = g_environ_setenv (env, "INFINITY_LAB_HOST", host, TRUE);
   env = g_environ_setenv (env, "XDG_RUNTIME_DIR", INF_LAB_RUNTIME_DIR, TRUE);
+  if (!is_fuse_open_to_all ())
+    env = g_environ_setenv (env, "INFINITY_SEPARATE_FOLDERS", "1", TRUE);
   for (guint i = 0; settings[i]; i++)
     {
       const char *equals = strchr (settings[i], '=');

@@ -2,7 +2,7 @@
 
 test('containment', find_program('python3'), args: [files('test-containment.py'), infinity_exe],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 60,
-  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_tee, task_programs])
+  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs])
 
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
   suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_tee])
@@ -37,7 +37,7 @@ foreach name : ['inf-bus-credits', 'inf-bus-files', 'inf-bus-host', 'inf-bus-ide
       dependencies: daemon_dep),
     suite: ['dbus'] + few,
     protocol: 'tap', env: node_env, timeout: 60,
-    depends: [infinity_sandbox, infinity_agent, infinity_tee, task_programs, task_forms])
+    depends: [infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs, task_forms])
 endforeach
 
 # a bus of its own, with a logind on it

@@ -161,7 +161,7 @@ test_restart_after_a_death (void)
       "echo 1 | tee restart.$INFINITY_HOST step early; echo $INFINITY_HOST up; exec sleep 1000");
   g_autofree char *job
       = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to", "/tmp/solved",
-                     "--restart-files", "restart.*", "/tmp/solver", NULL);
+                     "--restart-files", "restart.*", "--separate-folders", "/tmp/solver", NULL);
   grid_poll_log (grid, "oak", job, "elm up\n");
   grid_poll_log (grid, "oak", job, "ash up\n");
   grid_signal_node (grid, "ash", SIGKILL);

@@ -63,11 +63,27 @@ test_a_job_runs_where_releases_agree (void)
 }
 
 static void
+test_an_earlier_release_shares_no_folder (void)
+{
+  g_autoptr (Grid) grid = start_mixed ();
+
+  grid_must (grid, "oak", "run", "-N", "3", "--separate-folders", "/bin/true", NULL);
+  grid_must (grid, "elm", "run", "--wait", "--nodes", "3", "/bin/true", NULL);
+  if (lab_fixture_sh (grid->lab, "oak", "test -z \"$INFINITY_SEPARATE_FOLDERS\"", NULL) != 0)
+    g_test_skip ("no host can share a folder on this machine");
+  else
+    grid_refused (grid, 125, "elm: can't share a job's folder", "oak", "run", "-N", "3",
+                  "/bin/true", NULL);
+}
+
+static void
 add_tests (void)
 {
   g_test_add_func ("/releases/files-go-both-ways", test_files_go_both_ways);
   g_test_add_func ("/releases/a-job-runs-where-releases-agree",
                    test_a_job_runs_where_releases_agree);
+  g_test_add_func ("/releases/an-earlier-release-shares-no-folder",
+                   test_an_earlier_release_shares_no_folder);
 }
 
 int

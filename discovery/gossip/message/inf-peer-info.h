@@ -111,6 +111,7 @@ typedef struct
  * @hosting: whether it takes jobs
  * @is_reclaimed: whether it would take jobs, but its owner needs the machine now
  * @internet: whom on the internet jobs can reach there
+ * @can_share_folder: whether a job there can have one /job with its other hosts
  * @offers: (array zero-terminated=1): names of programs that are installed there
  * @neighbours: (element-type InfNeighbour): whom it exchanges probes with, nearest first
  * @rtt_us: the round-trip time measured from here, 0 while unknown
@@ -153,6 +154,7 @@ typedef struct
   gboolean hosting;
   gboolean is_reclaimed;
   InfPeerInternet internet;
+  gboolean can_share_folder;
   char **offers;
   GArray *neighbours;
   guint rtt_us;

@@ -132,6 +132,7 @@ flags_of (const InfRecordDraft *draft)
 
   return internet[draft->capacity->internet] | (draft->has_left ? INF_RECORD_FLAG_LEFT : 0)
          | (draft->capacity->hosting ? INF_RECORD_FLAG_HOSTING : 0)
+         | (draft->capacity->can_share_folder ? INF_RECORD_FLAG_SHARED_FOLDER : 0)
          | (draft->capacity->is_reclaimed ? INF_RECORD_FLAG_RECLAIMED : 0);
 }
 

@@ -42,6 +42,7 @@ typedef enum
 #define INF_RECORD_FLAG_RECLAIMED 4
 #define INF_RECORD_FLAG_SOME_INTERNET 8
 #define INF_RECORD_FLAG_ALL_INTERNET 16
+#define INF_RECORD_FLAG_SHARED_FOLDER 32
 
 /* What most records lack, and what later versions add: a number and bytes. Who does not know a
  * number, or can't read its bytes, takes the record without it. */

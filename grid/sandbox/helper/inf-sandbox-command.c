@@ -1,6 +1,8 @@
 #include "grid/sandbox/helper/inf-sandbox-command.h"
 
 #include "common/inf-error.h"
+#include "grid/folder/inf-folder-fd.h"
+#include "grid/folder/inf-folder-inputs.h"
 #include "grid/sandbox/inf-bubblewrap.h"
 #include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/helper/inf-staging.h"
@@ -109,6 +111,26 @@ run_child (InfSandboxConfig *config, char **argv, const int fds[3], int seccomp_
   _exit (127);
 }
 
+static pid_t
+start_bubblewrap (InfSandboxConfig *config, char **argv, const int fds[3], GError **error)
+{
+  int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
+  if (seccomp_fd < 0)
+    {
+      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "system call filter: %s",
+                   g_strerror (errno));
+      return -1;
+    }
+  pid_t pid = fork ();
+  if (pid == 0)
+    run_child (config, argv, fds, seccomp_fd);
+  if (pid < 0)
+    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "starting a command: %s",
+                 g_strerror (errno));
+  close (seccomp_fd);
+  return pid;
+}
+
 static gboolean
 check_request (const char *const *argv, const char *cwd, GError **error)
 {
@@ -141,19 +163,30 @@ inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const in
   if (!check_request (command, cwd, error))
     return -1;
   g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command);
-  int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
-  if (seccomp_fd < 0)
-    {
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "system call filter: %s",
-                   g_strerror (errno));
-      return -1;
-    }
-  pid_t pid = fork ();
-  if (pid == 0)
-    run_child (config, argv, fds, seccomp_fd);
-  if (pid < 0)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "starting a command: %s",
-                 g_strerror (errno));
-  close (seccomp_fd);
-  return pid;
+  return start_bubblewrap (config, argv, fds, error);
+}
+
+/**
+ * inf_sandbox_command_start_folder:
+ * @config: a sandbox that shares its folder
+ * @fd: (transfer full): the mounted device or, on the first host, the listening socket
+ * @error: a G_IO_ERROR
+ *
+ * To be called before any other command, while the job directory is as it was staged.
+ *
+ * Returns: the process id of a bubblewrap that runs `infinity-folder`, -1 on failure
+ */
+pid_t
+inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **error)
+{
+  g_auto (GStrv) argv = inf_bubblewrap_folder_argv (config, SECCOMP_FD);
+  g_auto (InfFolderFd) owned_fd = fd;
+  g_auto (InfFolderFd) null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
+
+  if (inf_sandbox_config_mounts_folder (config))
+    return start_bubblewrap (config, argv, (int[]){ owned_fd, null_fd, null_fd }, error);
+  g_auto (InfFolderFd) inputs_fd = inf_folder_inputs_survey (INF_STAGING_JOB, error);
+  if (inputs_fd < 0)
+    return -1;
+  return start_bubblewrap (config, argv, (int[]){ owned_fd, inputs_fd, null_fd }, error);
 }

@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-sandbox-helper.h"
 
 #include "common/inf-error.h"
+#include "grid/folder/inf-folder-mount.h"
 #include "grid/sandbox/inf-autogroup.h"
 #include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-job-network.h"
@@ -64,7 +65,8 @@ typedef struct
   GQueue outgoing;        /* InfSandboxMessage */
   int epoll_fd;
   int children_fd;
-  int proxy_fd; /* given away once it is ready */
+  int proxy_fd;     /* given away once it is ready */
+  pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
   gboolean waits_to_send;
   gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
   gint64 gone_us;          /* then: since when nothing of it is left; else 0 */
@@ -336,6 +338,17 @@ end_if_out_of_memory (Helper *helper)
   return TRUE;
 }
 
+/* Where the first host has gone, this sandbox stays: the job shall end with that host's name. */
+static void
+note_folder_ended (Helper *helper, int wait_status)
+{
+  helper->folder_pid = 0;
+  if (WIFEXITED (wait_status) && WEXITSTATUS (wait_status) == INF_FOLDER_EXIT_NONSENSE)
+    end_with_reason (helper, "the job's first host broke the protocol of the shared folder");
+  else if (wait_status != 0)
+    end_with_reason (helper, "its end of the shared folder failed");
+}
+
 static void
 reap_all (Helper *helper)
 {
@@ -349,7 +362,10 @@ reap_all (Helper *helper)
   if (end_if_out_of_memory (helper))
     return;
   while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
-    if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL, &id_plus_1))
+    if (pid == helper->folder_pid)
+      note_folder_ended (helper, status);
+    else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL,
+                                          &id_plus_1))
       send_plain (helper, INF_SANDBOX_EXITED,
                   g_variant_new ("(uis)", GPOINTER_TO_UINT (id_plus_1) - 1, status, ""));
 }
@@ -418,7 +434,7 @@ serve (Helper *helper)
 
       if (helper->is_terminating)
         watch_termination (helper);
-      if (g_hash_table_size (helper->commands) > 0)
+      if (g_hash_table_size (helper->commands) > 0 || helper->folder_pid > 0)
         {
           gint64 now_us = g_get_monotonic_time ();
 
@@ -484,13 +500,28 @@ watch_everything (Helper *helper, GError **error)
 static gboolean
 set_up (Helper *helper, GError **error)
 {
+  InfSandboxConfig *config = helper->setup->config;
+  int folder_fd = -1;
+
   raise_file_limit ();
-  if (!mount_proc (error)
-      || !inf_job_network_set_up (&helper->network, helper->setup->config->own_index, error))
+  if (!mount_proc (error) || !inf_job_network_set_up (&helper->network, config->own_index, error))
     return FALSE;
   helper->proxy_fd = inf_proxy_socket_new (error);
-  return helper->proxy_fd >= 0 && inf_namespaces_drop_capabilities (0, error)
-         && watch_everything (helper, error);
+  if (helper->proxy_fd < 0)
+    return FALSE;
+  if (*config->folder_program)
+    {
+      folder_fd = inf_sandbox_config_mounts_folder (config)
+                      ? inf_folder_mount (INF_STAGING_SHARED, error)
+                      : inf_folder_listen (error);
+      if (folder_fd < 0)
+        return FALSE;
+    }
+  if (!inf_namespaces_drop_capabilities (0, error) || !watch_everything (helper, error))
+    return FALSE;
+  if (folder_fd >= 0)
+    helper->folder_pid = inf_sandbox_command_start_folder (config, folder_fd, error);
+  return helper->folder_pid >= 0;
 }
 
 /**

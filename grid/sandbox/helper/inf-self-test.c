@@ -1,10 +1,12 @@
 #include "grid/sandbox/helper/inf-self-test.h"
 
 #include "common/inf-error.h"
+#include "grid/folder/inf-folder-mount.h"
 #include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-job-network.h"
 #include "grid/sandbox/helper/inf-lease-uid.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
+#include "grid/sandbox/helper/inf-staging.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
 #include <arpa/inet.h>
@@ -112,6 +114,13 @@ try_cgroup (char **ret_found, GError **error)
   return FALSE;
 }
 
+static gboolean
+try_folder (char **ret_found, GError **error)
+{
+  *ret_found = g_strdup ("FUSE without privilege");
+  return enter_as_a_lease_would (error) && inf_folder_mount (INF_STAGING_DIR, error) >= 0;
+}
+
 static void
 run_step (const char *name, Step step)
 {
@@ -142,5 +151,6 @@ inf_self_test_run (void)
   run_step ("user-namespaces", try_namespaces);
   run_step ("job-network", try_network);
   run_step ("cgroups", try_cgroup);
+  run_step ("shared-folder", try_folder);
   return 0;
 }

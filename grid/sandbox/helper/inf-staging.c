@@ -16,6 +16,8 @@
  *
  *   /tmp/job         the job directory
  *   /tmp/agent       the agent server's directory, in the launcher's sandbox
+ *   /tmp/folder      infinity-folder, where the job's hosts share /job
+ *   /tmp/shared      where the first host's job directory is mounted then
  *   /tmp/bind-N      the N-th read-only bind
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf
  *   /tmp/file-N      the N-th of the configuration's own files
@@ -37,7 +39,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job, agent (-1 without), binds */
+  GArray *fds; /* job, agent and folder's program (-1 without), binds */
 } Sources;
 
 static int
@@ -75,7 +77,8 @@ open_sources (Sources *staging, GError **error)
   InfSandboxConfig *config = staging->config;
 
   if (!add_source (staging, config->job_dir, error)
-      || !add_source (staging, config->agent_dir, error))
+      || !add_source (staging, config->agent_dir, error)
+      || !add_source (staging, config->folder_program, error))
     return FALSE;
   for (guint i = 0; i < config->binds->len; i++)
     {
@@ -182,14 +185,19 @@ write_filter (gboolean memory_is_accounted, GError **error)
 static gboolean
 bind_sources (Sources *staging, GError **error)
 {
-  if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_DIR "/job", error))
+  if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_JOB, error))
     return FALSE;
   if (*staging->config->agent_dir
       && !mount_one (g_array_index (staging->fds, int, 1), INF_STAGING_DIR "/agent", error))
     return FALSE;
-  for (guint i = 2; i < staging->fds->len; i++)
+  if (*staging->config->folder_program
+      && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_FOLDER_PROGRAM, error))
+    return FALSE;
+  if (mkdir (INF_STAGING_SHARED, 0755) < 0)
+    return fail (error, "making", INF_STAGING_SHARED);
+  for (guint i = 3; i < staging->fds->len; i++)
     {
-      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 2);
+      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
       if (!mount_one (g_array_index (staging->fds, int, i), target, error))
         return FALSE;
     }

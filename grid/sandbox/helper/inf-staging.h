@@ -6,6 +6,9 @@ G_BEGIN_DECLS
 
 #define INF_STAGING_DIR "/tmp"
 #define INF_STAGING_SECCOMP INF_STAGING_DIR "/seccomp"
+#define INF_STAGING_JOB INF_STAGING_DIR "/job"
+#define INF_STAGING_SHARED INF_STAGING_DIR "/shared"
+#define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
 
 guint64 inf_staging_count_scratch_bytes (void);
 gboolean inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error);

@@ -34,6 +34,7 @@ candidate_of (const InfPeerInfo *info)
     .rtt_us = info->rtt_us > 0 ? (gint64)info->rtt_us : -1,
     .offers = (const char *const *)info->offers,
     .internet = info->internet,
+    .can_share_folder = info->can_share_folder,
   };
 }
 
@@ -102,6 +103,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .arch = installed ? NULL : planner->self->arch,
     .open_mpi_series = planner->series,
     .internet = spec->internet,
+    .shares_folder = !spec->separate_folders,
     .launch_obstacle = launch_obstacle (planner->context, planner->self),
   };
 }

@@ -36,6 +36,12 @@ price_of (const InfPlanCandidate *candidate)
   return candidate->is_self ? 0 : candidate->price_ucredits;
 }
 
+static guint
+room_of (const InfPlanCandidate *candidate)
+{
+  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
+}
+
 /* Why a peer can't be used. */
 typedef struct
 {
@@ -127,6 +133,10 @@ find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *c
                          candidate->memory_bytes >> 20, request->memory_bytes >> 20),
         g_variant_new_parsed ("{'code': <'too-little-memory'>, 'bytes': <%t>, 'asked': <%t>}",
                               candidate->memory_bytes, request->memory_bytes));
+  gboolean needs_others
+      = request->nodes > 0 ? request->nodes > 1 : room_of (candidate) < request->ranks;
+  if (request->shares_folder && needs_others && !candidate->can_share_folder)
+    return obstacle_of (g_strdup ("can't share a job's folder"), cause_of ("no-shared-folder"));
   return (Obstacle){ NULL, NULL };
 }
 
@@ -327,6 +337,24 @@ advise (GVariantDict *cause, const char *what, guint64 value)
   g_variant_dict_insert (cause, "value", "t", value);
 }
 
+/* Returns: whether the shared folder alone is in the way; @text and @cause say so then */
+static gboolean
+advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanRequest *request,
+                         const InfPlanCandidate *candidates, guint n_candidates)
+{
+  InfPlanRequest eased = *request;
+
+  if (!request->shares_folder)
+    return FALSE;
+  eased.shares_folder = FALSE;
+  g_autoptr (InfPlan) plan = inf_plan_new (&eased, candidates, n_candidates);
+  if (plan->hosts->len == 0)
+    return FALSE;
+  advise (cause, "separate-folders", 1);
+  g_string_append (text, "; sharing takes /dev/fuse and a recent Infinity: try --separate-folders");
+  return TRUE;
+}
+
 /* What to ask for instead, where one number alone is in the way. */
 static void
 append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *request,
@@ -393,20 +421,24 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
 {
   g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
   GString *text = g_string_new (NULL);
+  InfPlanRequest least = *request;
 
+  least.nodes = MAX (request->nodes, 1);
   g_variant_dict_insert (&cause, "code", "s", "too-few-hosts");
   g_variant_dict_insert (&cause, "found", "u", n_usable);
-  g_variant_dict_insert (&cause, "asked", "u", request->nodes);
-  g_string_append_printf (text, "%u of %u hosts found", n_usable, request->nodes);
+  g_variant_dict_insert (&cause, "asked", "u", least.nodes);
+  g_string_append_printf (text, "%u of %u hosts found", n_usable, least.nodes);
   append_rejections (text, &cause, plan->rejections);
-  append_way_out (text, &cause, request, candidates, n_candidates, n_usable);
+  if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
+    append_way_out (text, &cause, &least, candidates, n_candidates, n_usable);
   plan->code = INF_ERROR_NO_HOSTS;
   plan->reason = g_string_free (text, FALSE);
   plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
 }
 
 static void
-explain_missing_slots (InfPlan *plan, const InfPlanRequest *request, guint n_slots)
+explain_missing_slots (InfPlan *plan, const InfPlanRequest *request,
+                       const InfPlanCandidate *candidates, guint n_candidates, guint n_slots)
 {
   g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
   GString *text = g_string_new (NULL);
@@ -416,7 +448,8 @@ explain_missing_slots (InfPlan *plan, const InfPlanRequest *request, guint n_slo
   g_variant_dict_insert (&cause, "asked", "u", request->ranks);
   g_string_append_printf (text, "%u of %u slots found", n_slots, request->ranks);
   append_rejections (text, &cause, plan->rejections);
-  g_string_append_printf (text, "; try -n %u", n_slots);
+  if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
+    g_string_append_printf (text, "; try -n %u", n_slots);
   plan->code = INF_ERROR_NO_HOSTS;
   plan->reason = g_string_free (text, FALSE);
   plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
@@ -432,12 +465,6 @@ add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
   host->slots = slots;
   host->price_ucredits = price_of (candidate);
   g_ptr_array_add (plan->hosts, host);
-}
-
-static guint
-room_of (const InfPlanCandidate *candidate)
-{
-  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
 }
 
 static int
@@ -460,7 +487,8 @@ room_of_first (GPtrArray *candidates, guint n)
 /* The largest hosts say how few will do. Of so many, a preferred one is taken whenever the largest
  * of the rest still have room for the remaining ranks. */
 static void
-spread_ranks (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable)
+spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandidate *candidates,
+              guint n_candidates, GPtrArray *usable)
 {
   g_autoptr (GPtrArray) largest = g_ptr_array_copy (usable, NULL, NULL);
   g_autoptr (GPtrArray) chosen = g_ptr_array_new ();
@@ -470,7 +498,7 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, GPtrArray *usable)
   room = room_of_first (largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
   if (room < request->ranks)
     {
-      explain_missing_slots (plan, request, room);
+      explain_missing_slots (plan, request, candidates, n_candidates, room);
       return;
     }
   while (room_of_first (largest, nodes) < request->ranks)
@@ -600,12 +628,10 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
       return plan;
     }
   g_autoptr (GPtrArray) usable = sift (request, candidates, n_candidates, plan->rejections);
-  InfPlanRequest least = *request;
-  least.nodes = MAX (request->nodes, 1);
-  if (usable->len < least.nodes)
-    explain_missing_hosts (plan, &least, candidates, n_candidates, usable->len);
+  if (usable->len < MAX (request->nodes, 1))
+    explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
   else if (request->slots_per_node == 0)
-    spread_ranks (plan, request, usable);
+    spread_ranks (plan, request, candidates, n_candidates, usable);
   else
     for (guint i = 0; i < request->nodes; i++)
       add_host (plan, usable->pdata[i], request->slots_per_node);
@@ -704,5 +730,6 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
-         && g_strcmp0 (one->internet, other->internet) == 0;
+         && g_strcmp0 (one->internet, other->internet) == 0
+         && one->shares_folder == other->shares_folder;
 }

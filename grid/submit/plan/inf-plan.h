@@ -33,6 +33,7 @@ G_BEGIN_DECLS
  * @rtt_us: round-trip time; -1 unknown
  * @offers: (nullable) (array zero-terminated=1): programs installed for jobs
  * @internet: whom on the internet jobs can reach there
+ * @can_share_folder: whether a job there can have one /job with its other hosts
  *
  * A peer as the plan sees it. Everything pointed at is borrowed for the call.
  */
@@ -56,6 +57,7 @@ typedef struct
   gint64 rtt_us;
   const char *const *offers;
   InfPeerInternet internet;
+  gboolean can_share_folder;
 } InfPlanCandidate;
 
 /**
@@ -74,6 +76,7 @@ typedef struct
  * @arch: (nullable): the architecture needed
  * @open_mpi_series: (nullable): "4.1"
  * @internet: (nullable): whom on the internet the job wants to reach (common/inf-name-list.c)
+ * @shares_folder: whether its hosts, if it has several, are to have one /job
  * @launch_obstacle: (nullable): why the submitter's own machine can't launch a job
  */
 typedef struct
@@ -91,6 +94,7 @@ typedef struct
   const char *arch;
   const char *open_mpi_series;
   const char *internet;
+  gboolean shares_folder;
   const char *launch_obstacle;
 } InfPlanRequest;
 

@@ -346,7 +346,7 @@ test_the_probe_says_what_this_machine_can_do (void)
 {
   g_autoptr (InfSandboxReport) report = inf_sandbox_probe ();
 
-  g_assert_cmpuint (report->capabilities->len, ==, 4);
+  g_assert_cmpuint (report->capabilities->len, ==, 5);
   for (guint i = 0; i < report->capabilities->len; i++)
     {
       InfSandboxCapability *each = g_ptr_array_index (report->capabilities, i);

@@ -94,6 +94,37 @@ test_order_is_price_slots_load_distance_id (void)
 }
 
 static void
+test_host_without_shared_folder_works_alone (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
+  static const struct
+  {
+    guint nodes, ranks;
+    const char *hosts;
+    gboolean is_advised;
+  } cases[] = { { 1, 4, "ash" },    { 0, 4, "ash" }, { 2, 2, "", TRUE },
+                { 0, 5, "", TRUE }, { 3, 3, "" },    { 0, 9, "" } };
+
+  peers[1].can_share_folder = TRUE;
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      InfPlanRequest request = request_for (cases[i].nodes);
+
+      request.slots_per_node = 0;
+      request.ranks = cases[i].ranks;
+      request.shares_folder = TRUE;
+      g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
+      g_autofree char *names = names_of (plan);
+      g_assert_cmpstr (names, ==, cases[i].hosts);
+      if (inf_plan_is_possible (plan))
+        continue;
+      g_assert_nonnull (strstr (plan->reason, "ash: can't share a job's folder"));
+      g_assert_cmpint (g_str_has_suffix (plan->reason, "try --separate-folders"), ==,
+                       cases[i].is_advised);
+    }
+}
+
+static void
 test_order_of_candidates_does_not_matter (void)
 {
   InfPlanCandidate peers[] = { candidate ("a", 3), candidate ("b", 1), candidate ("c", 2) };
@@ -414,6 +445,7 @@ main (int argc, char **argv)
   ADD ("too-many-slots-says-how-many-would-do", test_too_many_slots_says_how_many_would_do);
   ADD ("too-low-a-price-says-which-would-do", test_too_low_a_price_says_which_would_do);
   ADD ("too-much-memory-says-how-much-would-do", test_too_much_memory_says_how_much_would_do);
+  ADD ("host-without-shared-folder-works-alone", test_host_without_shared_folder_works_alone);
   ADD ("nobody-there-says-how-to-begin", test_nobody_there_says_how_to_begin);
   ADD ("balance-shortens-what-is-funded", test_balance_shortens_what_is_funded);
   ADD ("too-few-credits-says-how-many", test_too_few_credits_says_how_many);

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "grid/folder/inf-folder-message.h"
+
+G_BEGIN_DECLS
+
+/* How long a request whose process got a signal still waits for the server. */
+#define INF_FOLDER_INTERRUPTED_US (5 * G_USEC_PER_SEC)
+
+/* Stands between this machine's kernel and a server, which it does not trust. */
+typedef struct _InfFolderClient InfFolderClient;
+
+InfFolderClient *inf_folder_client_new (int inputs_fd, gboolean has_one_rank,
+                                        InfFolderSendFunc to_kernel, InfFolderSendFunc to_server,
+                                        gpointer user_data);
+void inf_folder_client_free (InfFolderClient *client);
+
+void inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsize size_bytes,
+                                     gint64 now_us);
+gboolean inf_folder_client_take_answer (InfFolderClient *client, const guint8 *data,
+                                        gsize size_bytes);
+int inf_folder_client_expire (InfFolderClient *client, gint64 now_us);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderClient, inf_folder_client_free)
+
+G_END_DECLS

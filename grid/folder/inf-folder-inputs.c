@@ -1,0 +1,118 @@
+#include "grid/folder/inf-folder-inputs.h"
+
+#include "grid/folder/inf-folder-fd.h"
+
+#include <fts.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+
+/* A file is as it was staged while it has the same ctime: writing, renaming and removing all move
+ * that on, and no program can set it back. A survey has two strings for each file, each ended by a
+ * NUL: its stamp and its path. */
+
+struct _InfFolderInputs
+{
+  GMappedFile *survey; /* nullable */
+  GHashTable *paths;   /* by stamp, both in the survey */
+};
+
+static char *
+make_stamp (const struct stat *info)
+{
+  return g_strdup_printf ("%jx %jx %jx.%lx", (uintmax_t)info->st_ino, (uintmax_t)info->st_size,
+                          (uintmax_t)info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
+}
+
+/* Whether a change that is made now could leave the ctime as it is: some file systems keep whole
+ * seconds. With a finer clock, starting the job's program takes longer than a tick. */
+static gboolean
+is_stamp_unsafe (const struct stat *info)
+{
+  return info->st_ctim.tv_nsec == 0
+         && info->st_ctim.tv_sec + 2 >= g_get_real_time () / G_USEC_PER_SEC;
+}
+
+/**
+ * inf_folder_inputs_survey:
+ * @dir: a job's directory in which nothing has run yet, without a slash at its end
+ * @error: a G_FILE_ERROR
+ *
+ * Returns: (transfer full): a file for inf_folder_inputs_new(); -1 on failure
+ */
+int
+inf_folder_inputs_survey (const char *dir, GError **error)
+{
+  g_auto (InfFolderFd) fd = memfd_create ("inputs", MFD_CLOEXEC);
+  FTS *walk = fd >= 0 ? fts_open ((char *[]){ (char *)dir, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL)
+                      : NULL;
+  gboolean is_written = walk != NULL;
+  const FTSENT *entry;
+
+  while (is_written && (entry = fts_read (walk)))
+    if (entry->fts_info == FTS_F && !is_stamp_unsafe (entry->fts_statp))
+      {
+        g_autofree char *stamp = make_stamp (entry->fts_statp);
+        is_written
+            = dprintf (fd, "%s%c%s%c", stamp, '\0', entry->fts_path + strlen (dir) + 1, '\0') > 0;
+      }
+  if (!is_written)
+    g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "listing the job's inputs: %s",
+                 g_strerror (errno));
+  g_clear_pointer (&walk, fts_close);
+  return is_written ? g_steal_fd (&fd) : -1;
+}
+
+/**
+ * inf_folder_inputs_new:
+ * @survey_fd: of inf_folder_inputs_survey(), on this machine
+ *
+ * Returns: (transfer full): the inputs; none where it can't be read
+ */
+InfFolderInputs *
+inf_folder_inputs_new (int survey_fd)
+{
+  InfFolderInputs *self = g_new0 (InfFolderInputs, 1);
+
+  self->survey = g_mapped_file_new_from_fd (survey_fd, FALSE, NULL);
+  self->paths = g_hash_table_new (g_str_hash, g_str_equal);
+  for (gsize offset = 0; self->survey && offset < g_mapped_file_get_length (self->survey);)
+    {
+      char *stamp = g_mapped_file_get_contents (self->survey) + offset;
+      char *path = stamp + strlen (stamp) + 1;
+
+      g_hash_table_insert (self->paths, stamp, path);
+      offset += strlen (stamp) + strlen (path) + 2;
+    }
+  return self;
+}
+
+void
+inf_folder_inputs_free (InfFolderInputs *inputs)
+{
+  if (!inputs)
+    return;
+  g_hash_table_unref (inputs->paths);
+  g_clear_pointer (&inputs->survey, g_mapped_file_unref);
+  g_free (inputs);
+}
+
+/**
+ * inf_folder_inputs_find:
+ * @inputs: the inputs
+ * @fd: a file that nobody can write to now
+ *
+ * Returns: (transfer none) (nullable): where all hosts have the same bytes, below their job
+ * directory
+ */
+const char *
+inf_folder_inputs_find (InfFolderInputs *inputs, int fd)
+{
+  struct stat info;
+
+  if (fstat (fd, &info) < 0)
+    return NULL;
+  g_autofree char *stamp = make_stamp (&info);
+  return g_hash_table_lookup (inputs->paths, stamp);
+}

@@ -1,0 +1,65 @@
+#include "grid/folder/inf-folder-mount.h"
+
+#include "grid/folder/inf-folder-fd.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* What each end of the folder is started with. Both are there before any rank is, so that none can
+ * come too early. */
+
+static int
+fail (GError **error, const char *what)
+{
+  int number = errno;
+
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (number), "%s: %s", what,
+               g_strerror (number));
+  return -1;
+}
+
+/**
+ * inf_folder_mount:
+ * @path: a directory, in a mount namespace that the caller's user namespace owns
+ * @error: a G_FILE_ERROR
+ *
+ * Whoever touches the mount waits for a client. It is open to this user namespace and those below
+ * it, and to nobody else.
+ *
+ * Returns: (transfer full): the device, for a client; closing it fails all that wait. -1 on failure
+ */
+int
+inf_folder_mount (const char *path, GError **error)
+{
+  g_auto (InfFolderFd) fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC | O_NONBLOCK);
+
+  if (fd < 0)
+    return fail (error, "/dev/fuse");
+  g_autofree char *options = g_strdup_printf (
+      "fd=%d,rootmode=40000,user_id=%u,group_id=%u,allow_other", fd, getuid (), getgid ());
+  if (mount ("job", path, "fuse.infinity", MS_NOSUID | MS_NODEV, options) < 0)
+    return fail (error, "mounting the shared folder");
+  return g_steal_fd (&fd);
+}
+
+/**
+ * inf_folder_listen:
+ * @error: a G_FILE_ERROR
+ *
+ * Returns: (transfer full): a socket for a server, open to the caller's whole network; -1 on
+ * failure
+ */
+int
+inf_folder_listen (GError **error)
+{
+  const struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_FOLDER_PORT) };
+  g_auto (InfFolderFd) fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+  if (fd < 0 || bind (fd, (const struct sockaddr *)&address, sizeof address) < 0
+      || listen (fd, SOMAXCONN) < 0)
+    return fail (error, "the shared folder's port");
+  return g_steal_fd (&fd);
+}

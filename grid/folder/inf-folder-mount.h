@@ -1,0 +1,15 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/* On the job's first host, in the job network. */
+#define INF_FOLDER_PORT 7847
+/* The exit status of a client whose server broke the protocol. */
+#define INF_FOLDER_EXIT_NONSENSE 3
+
+int inf_folder_mount (const char *path, GError **error);
+int inf_folder_listen (GError **error);
+
+G_END_DECLS

@@ -1,0 +1,255 @@
+#include "grid/folder/inf-folder-nodes.h"
+
+#include <limits.h>
+#include <linux/fuse.h>
+
+/* A client's kernel knows more files than a rank may have descriptors. So a node is the place where
+ * its file was last seen, and is stale when another file is there now; ESTALE makes that kernel
+ * look the name up again.
+ *
+ * It does so only once, which would not do for a file that is replaced all the time. So the files
+ * that were just looked up are pinned by a descriptor, for the request that follows; not for long,
+ * as a removed file keeps its room on the disk meanwhile. */
+
+#define MAX_NODES (1 << 20)
+#define MAX_PINS 128
+#define PIN_US G_USEC_PER_SEC
+
+/* File systems use the number of a removed file again. */
+typedef struct
+{
+  guint64 inode;
+  guint32 type;
+  guint32 birth_ns;
+} Identity;
+
+typedef struct
+{
+  guint64 id;
+  Identity identity;
+  guint64 parent_id;
+  char *name;
+  guint64 n_lookups;
+  InfFolderFd pin_fd;
+  gint64 pinned_us;
+} Node;
+
+struct _InfFolderNodes
+{
+  int root_fd;
+  guint64 last_id;
+  GHashTable *by_id; /* owns them */
+  GHashTable *by_identity;
+  GQueue pinned; /* the oldest first */
+};
+
+static Identity
+identity_of (const struct statx *info)
+{
+  return (Identity){ info->stx_ino, info->stx_mode & S_IFMT, info->stx_btime.tv_nsec };
+}
+
+static gboolean
+identity_equal (gconstpointer a, gconstpointer b)
+{
+  const Identity *left = a, *right = b;
+
+  return left->inode == right->inode && left->type == right->type
+         && left->birth_ns == right->birth_ns;
+}
+
+static void
+node_free (gpointer data)
+{
+  Node *node = data;
+
+  inf_folder_fd_clear (&node->pin_fd);
+  g_free (node->name);
+  g_free (node);
+}
+
+/**
+ * inf_folder_nodes_new:
+ * @root_fd: the folder, which is node FUSE_ROOT_ID; borrowed
+ *
+ * Returns: (transfer full): no nodes but that
+ */
+InfFolderNodes *
+inf_folder_nodes_new (int root_fd)
+{
+  InfFolderNodes *self = g_new0 (InfFolderNodes, 1);
+
+  self->root_fd = root_fd;
+  self->last_id = FUSE_ROOT_ID;
+  self->by_id = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, node_free);
+  self->by_identity = g_hash_table_new (g_int64_hash, identity_equal);
+  return self;
+}
+
+void
+inf_folder_nodes_free (InfFolderNodes *nodes)
+{
+  g_queue_clear (&nodes->pinned);
+  g_hash_table_unref (nodes->by_identity);
+  g_hash_table_unref (nodes->by_id);
+  g_free (nodes);
+}
+
+static Node *
+find_node (InfFolderNodes *self, const struct statx *info)
+{
+  Identity identity = identity_of (info);
+
+  return g_hash_table_lookup (self->by_identity, &identity);
+}
+
+static void
+unpin (InfFolderNodes *self, Node *node)
+{
+  if (node->pin_fd >= 0)
+    g_queue_remove (&self->pinned, node);
+  inf_folder_fd_clear (&node->pin_fd);
+}
+
+/**
+ * inf_folder_nodes_add:
+ * @nodes: the nodes
+ * @parent_id: a directory
+ * @name: an entry of it, which the client is about to be told of
+ * @info: what is there
+ *
+ * Returns: the file's number, the same under each of its names; 0 when there are too many
+ */
+guint64
+inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name,
+                      const struct statx *info)
+{
+  Node *node = find_node (nodes, info);
+
+  if (!node)
+    {
+      if (g_hash_table_size (nodes->by_id) >= MAX_NODES)
+        return 0;
+      node = g_new (Node, 1);
+      *node = (Node){ .id = ++nodes->last_id, .identity = identity_of (info), .pin_fd = -EBADF };
+      g_hash_table_insert (nodes->by_id, &node->id, node);
+      g_hash_table_insert (nodes->by_identity, &node->identity, node);
+    }
+  unpin (nodes, node);
+  inf_folder_nodes_move (nodes, parent_id, name, info);
+  node->n_lookups++;
+  return node->id;
+}
+
+/* Notes where the file of @info is now, if the client knows it. */
+void
+inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *name,
+                       const struct statx *info)
+{
+  Node *node = find_node (nodes, info);
+
+  if (!node)
+    return;
+  node->parent_id = parent_id;
+  g_free (node->name);
+  node->name = g_strdup (name);
+}
+
+/* Notes that the file of @info has lost its last name: whatever looks like it from now on is
+ * another. */
+void
+inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info)
+{
+  Node *node = find_node (nodes, info);
+
+  if (node)
+    g_hash_table_remove (nodes->by_identity, &node->identity);
+}
+
+/* Takes back so many calls of inf_folder_nodes_add(). Both numbers may be from anyone. */
+void
+inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
+{
+  Node *node = g_hash_table_lookup (nodes->by_id, &id);
+
+  if (!node)
+    return;
+  node->n_lookups -= MIN (n_lookups, node->n_lookups);
+  if (node->n_lookups > 0)
+    return;
+  unpin (nodes, node);
+  if (g_hash_table_lookup (nodes->by_identity, &node->identity) == node)
+    g_hash_table_remove (nodes->by_identity, &node->identity);
+  g_hash_table_remove (nodes->by_id, &id);
+}
+
+/* Places that are out of date can form a circle, which the bound on the length ends. */
+static InfFolderFd
+open_place (InfFolderNodes *self, const Node *node)
+{
+  g_autoptr (GString) path = g_string_new (node->name);
+
+  while (node->parent_id != FUSE_ROOT_ID && path->len < PATH_MAX)
+    {
+      node = g_hash_table_lookup (self->by_id, &node->parent_id);
+      if (!node)
+        return -ESTALE;
+      g_string_prepend (g_string_prepend_c (path, '/'), node->name);
+    }
+  InfFolderFd fd = inf_folder_fd_find (self->root_fd, path->str);
+  return fd == -ENOENT || fd == -ENOTDIR || fd == -ELOOP ? -ESTALE : fd;
+}
+
+/**
+ * inf_folder_nodes_open:
+ * @nodes: the nodes
+ * @id: from anyone
+ *
+ * Returns: (transfer full): an O_PATH descriptor of that very file; -ESTALE when it is unknown, or
+ *   no longer where it was
+ */
+InfFolderFd
+inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
+{
+  const Node *node = g_hash_table_lookup (nodes->by_id, &id);
+  struct statx info;
+
+  if (!node)
+    return id == FUSE_ROOT_ID ? inf_folder_fd_dup (nodes->root_fd) : -ESTALE;
+  if (node->pin_fd >= 0)
+    return inf_folder_fd_dup (node->pin_fd);
+  g_auto (InfFolderFd) fd = open_place (nodes, node);
+  if (fd >= 0 && (inf_folder_fd_stat (fd, "", &info) < 0 || find_node (nodes, &info) != node))
+    return -ESTALE;
+  return g_steal_fd (&fd);
+}
+
+/**
+ * inf_folder_nodes_pin:
+ * @nodes: the nodes
+ * @id: a node that was just added
+ * @fd: (transfer full): its file, O_PATH
+ */
+void
+inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd)
+{
+  Node *node = g_hash_table_lookup (nodes->by_id, &id);
+
+  if (nodes->pinned.length == MAX_PINS)
+    unpin (nodes, g_queue_peek_head (&nodes->pinned));
+  node->pin_fd = fd;
+  node->pinned_us = g_get_monotonic_time ();
+  g_queue_push_tail (&nodes->pinned, node);
+}
+
+/* Returns: whether any are left, so that it is to be called again */
+gboolean
+inf_folder_nodes_expire_pins (InfFolderNodes *nodes)
+{
+  Node *node;
+
+  while ((node = g_queue_peek_head (&nodes->pinned))
+         && g_get_monotonic_time () - node->pinned_us >= PIN_US)
+    unpin (nodes, node);
+  return node != NULL;
+}

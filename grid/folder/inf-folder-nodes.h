@@ -1,0 +1,24 @@
+#pragma once
+
+#include "grid/folder/inf-folder-fd.h"
+
+G_BEGIN_DECLS
+
+/* The files that one client knows, by the numbers that it was given for them. */
+typedef struct _InfFolderNodes InfFolderNodes;
+
+InfFolderNodes *inf_folder_nodes_new (int root_fd);
+void inf_folder_nodes_free (InfFolderNodes *nodes);
+
+guint64 inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name,
+                              const struct statx *info);
+void inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *name,
+                            const struct statx *info);
+void inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info);
+void inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups);
+InfFolderFd inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id);
+
+void inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd);
+gboolean inf_folder_nodes_expire_pins (InfFolderNodes *nodes);
+
+G_END_DECLS

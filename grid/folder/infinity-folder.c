@@ -1,0 +1,201 @@
+/* infinity-folder: either end of the folder that the hosts of a job share. infinity-sandbox starts
+ * it in bubblewrap, in the job directory of its host.
+ *
+ *   infinity-folder server
+ *       descriptor 0 is of inf_folder_listen(), 1 of inf_folder_inputs_survey()
+ *   infinity-folder client ADDRESS [--one-rank]
+ *       descriptor 0 is of inf_folder_mount()
+ *
+ * Exit status: 0 when the other end is gone, 1 on failure, 2 on wrong usage,
+ * INF_FOLDER_EXIT_NONSENSE. */
+
+#include "grid/folder/inf-folder-client.h"
+#include "grid/folder/inf-folder-fd.h"
+#include "grid/folder/inf-folder-mount.h"
+#include "grid/folder/inf-folder-server.h"
+#include "grid/folder/inf-folder-stream.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/eventfd.h>
+#include <sys/signalfd.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define DEVICE_FD STDIN_FILENO
+#define LISTENING_FD STDIN_FILENO
+#define SURVEY_FD STDOUT_FILENO
+/* more than a job has hosts */
+#define MAX_CLIENTS 256
+/* more than all threads of a job can be waiting to write */
+#define MAX_UNSENT_BYTES (1536u << 20)
+
+static void
+send_to_client (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
+                gpointer stream)
+{
+  inf_folder_stream_send (stream, head, head_bytes, body, body_bytes);
+  while (inf_folder_stream_get_unsent_bytes (stream) > 0)
+    inf_folder_stream_flush (stream);
+}
+
+static gboolean
+take_from_client (const guint8 *data, gsize size_bytes, gpointer server)
+{
+  return inf_folder_server_take (server, data, size_bytes);
+}
+
+/* In a process of its own, so that a client that doesn't read holds up no other. */
+static int
+serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
+{
+  struct signalfd_siginfo signal_info;
+  eventfd_t n_events;
+  sigset_t signals;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGIO);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  int signal_fd = signalfd (-1, &signals, SFD_NONBLOCK);
+  int event_fd = eventfd (0, EFD_NONBLOCK);
+  if (signal_fd < 0 || event_fd < 0)
+    return 1;
+
+  g_autoptr (InfFolderStream) stream = inf_folder_stream_new (socket_fd);
+  g_autoptr (InfFolderServer) server
+      = inf_folder_server_new (root_fd, inputs, event_fd, send_to_client, stream);
+  for (;;)
+    {
+      struct pollfd fds[] = { { signal_fd, POLLIN }, { event_fd, POLLIN }, { socket_fd, POLLIN } };
+
+      poll (fds, G_N_ELEMENTS (fds), inf_folder_server_expire (server));
+      if (fds[0].revents && read (signal_fd, &signal_info, sizeof signal_info) > 0)
+        inf_folder_server_recall (server);
+      if (fds[1].revents && eventfd_read (event_fd, &n_events) == 0)
+        inf_folder_server_resume (server);
+      if (fds[2].revents && inf_folder_stream_receive (stream, take_from_client, server) < 0)
+        return 0;
+    }
+}
+
+static int
+run_server (int root_fd)
+{
+  g_autoptr (InfFolderInputs) inputs = inf_folder_inputs_new (SURVEY_FD);
+  guint n_clients = 0;
+
+  umask (0); /* the client's kernel has applied its process's */
+  signal (SIGXFSZ, SIG_IGN);
+  for (;;)
+    {
+      g_auto (InfFolderFd) fd = accept (LISTENING_FD, NULL, NULL);
+      if (fd < 0 && errno != ECONNABORTED && errno != EINTR)
+        return 1;
+      while (waitpid (-1, NULL, WNOHANG) > 0)
+        n_clients--;
+      pid_t pid = fd >= 0 && n_clients < MAX_CLIENTS ? fork () : -1;
+      if (pid == 0)
+        _exit (serve_client (root_fd, inputs, fd));
+      n_clients += pid > 0;
+    }
+}
+
+/* What a client's messages travel on. */
+typedef struct
+{
+  struct sockaddr_in server;
+  int socket_fd;
+  gboolean has_dialled;
+  InfFolderStream *stream;
+  gboolean is_answer_refused; /* by the kernel */
+} Carrier;
+
+static void
+send_to_kernel (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
+                gpointer user_data)
+{
+  const struct iovec parts[] = { { (void *)head, head_bytes }, { (void *)body, body_bytes } };
+  Carrier *carrier = user_data;
+
+  if (writev (DEVICE_FD, parts, G_N_ELEMENTS (parts)) < 0 && errno == EINVAL)
+    carrier->is_answer_refused = TRUE;
+}
+
+/* The first host's sandbox may be made later than this one, but is there before anything runs. */
+static void
+send_to_server (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
+                gpointer user_data)
+{
+  Carrier *carrier = user_data;
+
+  if (!carrier->has_dialled) /* a failure shows in receiving */
+    connect (carrier->socket_fd, (struct sockaddr *)&carrier->server, sizeof carrier->server);
+  carrier->has_dialled = TRUE;
+  inf_folder_stream_send (carrier->stream, head, head_bytes, body, body_bytes);
+}
+
+static gboolean
+take_from_server (const guint8 *data, gsize size_bytes, gpointer client)
+{
+  return inf_folder_client_take_answer (client, data, size_bytes);
+}
+
+/* When it returns, the kernel fails everything in the mount with ENOTCONN. */
+static int
+run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
+{
+  Carrier carrier = { .server = { AF_INET, htons (INF_FOLDER_PORT), address },
+                      .socket_fd = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0) };
+  if (carrier.socket_fd < 0)
+    return 1;
+
+  g_autoptr (InfFolderStream) stream = carrier.stream = inf_folder_stream_new (carrier.socket_fd);
+  g_autoptr (InfFolderClient) client
+      = inf_folder_client_new (inputs_fd, has_one_rank, send_to_kernel, send_to_server, &carrier);
+  g_autofree guint8 *request = g_malloc (INF_FOLDER_MAX_MESSAGE_BYTES);
+  for (;;)
+    {
+      gsize unsent_bytes = inf_folder_stream_get_unsent_bytes (stream);
+      struct pollfd fds[] = { { DEVICE_FD, POLLIN },
+                              { carrier.socket_fd, POLLIN | (unsent_bytes > 0 ? POLLOUT : 0) } };
+
+      if (carrier.is_answer_refused || unsent_bytes > MAX_UNSENT_BYTES)
+        return INF_FOLDER_EXIT_NONSENSE;
+      poll (fds, carrier.has_dialled ? 2 : 1,
+            inf_folder_client_expire (client, g_get_monotonic_time ()));
+      if (fds[1].revents & POLLOUT)
+        inf_folder_stream_flush (stream);
+      int problem = fds[1].revents & ~POLLOUT
+                        ? inf_folder_stream_receive (stream, take_from_server, client)
+                        : 0;
+      if (problem)
+        return problem == -EPROTO ? INF_FOLDER_EXIT_NONSENSE : 0;
+
+      gssize n = fds[0].revents ? read (DEVICE_FD, request, INF_FOLDER_MAX_MESSAGE_BYTES) : 0;
+      if (n > 0)
+        inf_folder_client_take_request (client, request, (gsize)n, g_get_monotonic_time ());
+      else if (n < 0 && errno != EAGAIN && errno != EINTR && errno != ENOENT)
+        return errno == ENODEV ? 0 : 1;
+    }
+}
+
+int
+main (int argc, char **argv)
+{
+  int dir_fd = open (".", O_PATH | O_DIRECTORY);
+  gboolean has_one_rank = argc == 4 && g_str_equal (argv[3], "--one-rank");
+  struct in_addr address;
+
+  if (dir_fd < 0)
+    return 1;
+  if (argc == 2 && g_str_equal (argv[1], "server"))
+    return run_server (dir_fd);
+  if ((argc == 3 || has_one_rank) && g_str_equal (argv[1], "client")
+      && inet_pton (AF_INET, argv[2], &address) == 1)
+    return run_client (dir_fd, address, has_one_rank);
+  g_printerr ("usage: infinity-folder server | client ADDRESS [--one-rank], by infinity-sandbox\n");
+  return 2;
+}

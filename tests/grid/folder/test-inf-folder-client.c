@@ -1,0 +1,133 @@
+#include "grid/folder/inf-folder-client.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The staged inputs are the sources of the tests. */
+
+#define UNIQUE 2
+#define HANDLE 7
+
+typedef struct
+{
+  int inputs_fd;
+  InfFolderClient *client;
+  guint n_answers;
+  struct fuse_out_header answer; /* the last that the kernel got */
+  guint32 opcode;                /* the last that the server got */
+} Fixture;
+
+static void
+to_kernel (const void *head, gsize head_bytes, const void *body, gsize body_bytes, gpointer data)
+{
+  Fixture *f = data;
+
+  memcpy (&f->answer, head, sizeof f->answer);
+  f->n_answers++;
+}
+
+static void
+to_server (const void *head, gsize head_bytes, const void *body, gsize body_bytes, gpointer data)
+{
+  ((Fixture *)data)->opcode = ((const struct fuse_in_header *)head)->opcode;
+}
+
+static void
+set_up (Fixture *f, gconstpointer data)
+{
+  f->inputs_fd = open (g_test_get_dir (G_TEST_DIST), O_PATH);
+  f->client = inf_folder_client_new (f->inputs_fd, FALSE, to_kernel, to_server, f);
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  inf_folder_client_free (f->client);
+  close (f->inputs_fd);
+}
+
+static void
+kernel_asks (Fixture *f, guint32 opcode, const void *body, gsize body_bytes)
+{
+  struct fuse_in_header message[4] = { { sizeof *message + body_bytes, opcode, UNIQUE } };
+
+  memcpy (message + 1, body, body_bytes);
+  inf_folder_client_take_request (f->client, (guint8 *)message, message->len, 0);
+}
+
+static gboolean
+server_says (Fixture *f, guint64 unique, const void *body, gsize body_bytes)
+{
+  struct fuse_out_header message[8] = { { sizeof *message + body_bytes, 0, unique } };
+
+  memcpy (message + 1, body, body_bytes);
+  return inf_folder_client_take_answer (f->client, (guint8 *)message, message->len);
+}
+
+static void
+open_input (Fixture *f, const char *path)
+{
+  struct fuse_open_out opened[4] = { { .fh = HANDLE } };
+
+  kernel_asks (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
+  memcpy (opened + 1, path, strlen (path));
+  g_assert_true (server_says (f, UNIQUE, opened, sizeof *opened + strlen (path)));
+}
+
+static gboolean
+reads_own_copy (Fixture *f)
+{
+  struct fuse_read_in in = { .fh = HANDLE, .size = 1 };
+
+  kernel_asks (f, FUSE_READ, &in, sizeof in);
+  return f->opcode != FUSE_READ;
+}
+
+static void
+test_own_copy_is_read_until_recalled (Fixture *f, gconstpointer data)
+{
+  open_input (f, "meson.build");
+  g_assert_true (reads_own_copy (f));
+  g_assert_true (server_says (f, 0, &(InfFolderRecall){ 1, HANDLE }, sizeof (InfFolderRecall)));
+  g_assert_cmpuint (f->opcode, ==, FUSE_NOTIFY_REPLY);
+  g_assert_false (reads_own_copy (f));
+}
+
+static void
+test_server_names_no_other_file (Fixture *f, gconstpointer data)
+{
+  open_input (f, "../meson.build");
+  g_assert_false (reads_own_copy (f));
+  open_input (f, "/etc/passwd");
+  g_assert_false (reads_own_copy (f));
+}
+
+static void
+test_only_interrupted_requests_are_given_up (Fixture *f, gconstpointer data)
+{
+  kernel_asks (f, FUSE_UNLINK, "f", 2);
+  g_assert_cmpint (inf_folder_client_expire (f->client, G_TIME_SPAN_DAY), ==, -1);
+  kernel_asks (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
+  g_assert_cmpint (inf_folder_client_expire (f->client, INF_FOLDER_INTERRUPTED_US - 1), >, 0);
+  g_assert_cmpuint (f->n_answers, ==, 0);
+  inf_folder_client_expire (f->client, INF_FOLDER_INTERRUPTED_US);
+  g_assert_cmpint (f->answer.error, ==, -EINTR);
+
+  g_assert_true (server_says (f, UNIQUE, "", 0));
+  g_assert_cmpuint (f->n_answers, ==, 1);
+  g_assert_false (server_says (f, UNIQUE, "", 0));
+}
+
+#define ADD(name, func) g_test_add ("/folder-client/" name, Fixture, NULL, set_up, func, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  ADD ("own-copy-is-read-until-recalled", test_own_copy_is_read_until_recalled);
+  ADD ("server-names-no-other-file", test_server_names_no_other_file);
+  ADD ("only-interrupted-requests-are-given-up", test_only_interrupted_requests_are_given_up);
+  return g_test_run ();
+}
