@@ -83,6 +83,10 @@ class Lab:
     def on(self, host, *command):
         return run(self.command(host, *command))
 
+    def shares_folders(self):
+        """Whether this machine lets the hosts of a job have one /job."""
+        return "INFINITY_SEPARATE_FOLDERS=1" not in self.on(SUBMITTER, "env")
+
     def find_pid(self, host, program):
         """That of a program that runs in a host, as this machine numbers it."""
         network = os.readlink(f"/proc/{self.pids[host]}/ns/net")

@@ -14,7 +14,7 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
 
 # what runs in the machines
-grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee,
+grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
   infinity_chat_rank, task_programs]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
@@ -105,6 +105,15 @@ test('grid-habits-trixie', system_programs['inf-habits'], args: ['-m', 'slow'], 
 # LAMMPS, HPCC, MrBayes and others, where they are installed
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
+
+# one /job for all hosts: the heart of it, and all
+shared_folder_test = find_program('folder/test-shared-folder.py')
+mpi_io = executable('mpi-io', 'folder/mpi-io.c', dependencies: mpi_dep)
+test('grid-shared-folder', shared_folder_test,
+  args: [meson.project_build_root(), 'cases_between_two_mounts', 'hostile_client'],
+  suite: ['lab', 'fuse'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_root(),
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 
 # a whole minute of standing still
 test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: 'slow',

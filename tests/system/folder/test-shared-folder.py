@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+"""One /job for all hosts of a job, in one lab.
+
+usage: test-shared-folder.py BUILD-DIR [NAME…]
+"""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+HERE = Path(__file__).resolve().parent
+BENCH = HERE.parents[2] / "bench"
+sys.path.insert(0, str(BENCH))
+import cases
+from cases import eventually
+from lab_grid import SUBMITTER, LabGrid, run
+
+BUILD = Path(sys.argv[1]).resolve()
+TESTS = []
+
+
+class Skip(Exception):
+    pass
+
+
+class Trial:
+    """One test's directory, which is its job's input and gets its outputs. Elm is always the first host."""
+
+    def __init__(self, lab, name):
+        self.lab = lab
+        self.folder = Path(lab.directory, name)
+        self.folder.mkdir()
+        self.job = None
+
+    def infinity(self, *words, host=SUBMITTER):
+        return self.lab.on(host, "env", "-C", str(self.folder), self.lab.infinity, *words)
+
+    def fail(self, *words):
+        """What a command says for which Infinity or a host is to blame."""
+        done = subprocess.run(self.lab.command(SUBMITTER, "env", "-C", str(self.folder), self.lab.infinity, *words),
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        assert done.returncode == 125, done
+        return done.stderr
+
+    def options(self, n_hosts):
+        return ["--input", ".", "--to", ".", "--force", "--host", ",".join(self.lab.hosts[1:n_hosts + 1])]
+
+    def run(self, n_hosts, *words):
+        return self.infinity("run", "--wait", *self.options(n_hosts), *words)
+
+    def submit(self, n_hosts, *words):
+        self.job = self.infinity("submit", *self.options(n_hosts), *words).strip()
+
+    def program(self, path):
+        shutil.copy(path, self.folder)
+        return f"./{path.name}"
+
+    def script(self, text):
+        """A program in which $R is the rank, and `await FILE` waits for one. It is read before it begins."""
+        (self.folder / "script").write_text("#!/bin/bash\nR=$OMPI_COMM_WORLD_RANK\n"
+                                            f"await() {{ until [ -e $1 ]; do sleep 0.02; done; }}\n{{\n{text}\nexit; }}\n")
+        (self.folder / "script").chmod(0o755)
+        return "./script"
+
+    def await_log(self, text):
+        eventually(lambda: text in self.infinity("job", "log", self.job))
+
+    def find(self, host, name):
+        """The processes of that name in a host and its sandboxes, parents first."""
+        line, found = [self.lab.pids[host]], []
+        for pid in line:
+            with contextlib.suppress(OSError):
+                if Path(f"/proc/{pid}/comm").read_text().strip() == name:
+                    found.append(pid)
+                for children in Path(f"/proc/{pid}/task").glob("*/children"):
+                    line += map(int, children.read_text().split())
+        return found
+
+    def signal(self, host, name, number):
+        pids = self.find(host, name)
+        assert pids, f"no {name} on {host}"
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+
+    def await_no_sandbox(self, *hosts):
+        eventually(lambda: not any(self.find(host, "infinity-sandbo") for host in hosts or self.lab.hosts))
+
+    @contextlib.contextmanager
+    def mounted(self, host, what, where):
+        self.lab.on(host, "sh", "-c", f"mount {what} {where}")
+        yield
+        self.lab.on(host, "sh", "-c", f"umount --lazy {where}")
+
+    def restart(self, host):
+        self.infinity("daemon", "stop", host=host)
+        self.infinity("daemon", "start", host=host)
+
+
+def test(function):
+    TESTS.append(function)
+    return function
+
+
+def try_cases(trial, *ranks):
+    (trial.folder / "inputs").mkdir()
+    for name in "written", "unread", "renamed", "removed", "replaced":
+        (trial.folder / "inputs" / name).write_text(name)
+    printed = trial.run(3, "--output", "inputs/*", trial.program(HERE / "cases.py"), *ranks)
+    assert re.findall(r"passed (\w+)", printed) == [case.__name__ for case in cases.CASES], printed
+    assert (trial.folder / "inputs/written").read_text() == "WRITTEN"
+
+
+@test
+def cases_between_two_mounts(trial):
+    try_cases(trial, "1", "2")
+
+
+@test
+def cases_from_the_first_host(trial):
+    try_cases(trial, "0", "1")
+
+
+@test
+def cases_to_the_first_host(trial):
+    try_cases(trial, "1", "0")
+
+
+@test
+def mpi_io(trial):
+    assert trial.run(4, trial.program(BUILD / "tests/system/mpi-io")).count("all there") == 4
+    assert (trial.folder / "collective").read_bytes() == struct.pack("2000i", *range(2000))
+
+
+@test
+def mpi_io_by_romio(trial):
+    if "romio" not in run(["ompi_info"]).partition("MCA io:")[2]:
+        raise Skip("this Open MPI was built without ROMIO")
+    program = trial.program(BUILD / "tests/system/mpi-io")
+    assert trial.run(2, "-n", "4", "--env", "OMPI_MCA_io=^ompio", program, "atomic").count("all there") == 4
+
+
+@test
+def hdf5(trial):
+    if not shutil.which("h5pcc.openmpi"):
+        raise Skip("it takes: sudo apt install libhdf5-openmpi-dev")
+    run(["h5pcc.openmpi", "-shlib", "-o", "table", str(HERE / "parallel-hdf5.c")], cwd=trial.folder)
+    assert trial.run(4, "./table").count("all there") == 4
+    assert struct.pack("40000i", *range(40000)) in (trial.folder / "table.h5").read_bytes()
+
+
+@test
+def lammps_restart(trial):
+    if not shutil.which("lmp") or "MPIIO" not in run(["lmp", "-h"], cwd=trial.folder):
+        raise Skip("it takes a LAMMPS with the package MPIIO, as in Debian 12: sudo apt install lammps")
+    energy = 'run 0\nprint "energy $(etotal:%.8f) of $(atoms)"\n'
+    (trial.folder / "first").write_text((BENCH / "in.melt").read_text() + energy + "write_restart melt.mpiio\n")
+    (trial.folder / "second").write_text("read_restart melt.mpiio\n" + energy)
+    before, after = (re.findall(r"^energy -\d.*", trial.run(4, "lmp", "-in", name), re.M) for name in ("first", "second"))
+    assert before and before == after, (before, after)
+
+
+@test
+def files_are_in_one_place(trial):
+    trial.submit(3, trial.script("echo $R >>log; touch $R; await 0; await 1; await 2; echo ready; sleep 600"))
+    trial.await_log("ready")
+    listed = json.loads(trial.infinity("job", "ls", trial.job, "--json"))
+    assert sorted(file["name"] for file in listed) == ["0", "1", "2", "log", "script"], listed
+    live = trial.infinity("job", "get", trial.job, "log")
+    server = Path(f"/proc/{trial.find('elm', 'infinity-folder')[0]}")
+    assert "Seccomp:\t2" in (server / "status").read_text()
+    assert [line.split()[1] for line in (server / "mounts").read_text().splitlines() if " rw," in line] == ["/job"]
+    trial.infinity("job", "cancel", trial.job)
+    eventually((trial.folder / "log").exists)
+    assert sorted((trial.folder / "log").read_text().split()) == ["0", "1", "2"]
+    assert live == (trial.folder / "log").read_text()
+
+
+@test
+def separate_folders(trial):
+    trial.run(2, "--separate-folders", trial.script("echo $R >>log"))
+    assert [(trial.folder / name).read_text() for name in ("log", "from-ash/log")] == ["0\n", "1\n"]
+
+
+@test
+def inputs_are_read_from_the_own_copy(trial):
+    (trial.folder / "input").write_bytes(os.urandom(8 << 20))
+    printed = trial.run(2, trial.script("[ $R = 0 ] || { md5sum input; grep job0 /proc/net/dev; }"))
+    assert run(["md5sum", "input"], cwd=trial.folder) in printed
+    assert int(re.search(r"job0: *(\d+)", printed)[1]) < 1 << 20, printed
+
+
+@test
+def hostile_client(trial):
+    assert trial.run(2, "--output", "0", trial.program(HERE / "intruder.py")).count("kept in") == 2
+
+
+@test
+def full_disk(trial):
+    trial.lab.on("elm", "sh", "-c", "mkdir -p $INFINITY_HOME/leases")
+    with trial.mounted("elm", "-t tmpfs -o size=8m small", "$INFINITY_HOME/leases"):
+        printed = trial.run(2, trial.script("[ $R = 0 ] || { cat /dev/zero 2>&1 >large; : >large; echo room >after; }"))
+        eventually(lambda: not trial.lab.on("elm", "sh", "-c", "ls $INFINITY_HOME/leases"))
+    assert "No space left on device" in printed and (trial.folder / "after").read_text() == "room\n"
+
+
+@test
+def server_answers_nonsense(trial):
+    liar = trial.folder / "liar"
+    for answer in ("b'nonsense' * 99", "pack('IiQ', 16, 0, 12345)", "pack('IiQ3x', 19, 0, unique)"):
+        liar.write_text("#!/usr/bin/python3\nimport signal, socket\nfrom struct import *\n"
+                        "listener = socket.socket(fileno=0)\nclient = listener.accept()[0]\n"
+                        "unique, = unpack('56xQ', client.recv(64, socket.MSG_WAITALL))\n"
+                        f"client.send({answer})\nsignal.pause()\n")
+        liar.chmod(0o755)
+        with trial.mounted("elm", f"--bind {liar}", BUILD / "grid/infinity-folder"):
+            said = trial.fail("run", "--wait", *trial.options(2), trial.script("ls"))
+        assert "first host broke the protocol" in said, said
+
+
+@test
+def rank_of_a_frozen_server_can_be_killed(trial):
+    trial.submit(2, trial.script("[ $R = 0 ] || { cd /; sleep 600; timeout --foreground -s KILL 1 cat /job/script; echo ended $?; }"))
+    eventually(lambda: trial.find("ash", "sleep"))
+    trial.signal("elm", "infinity-folder", signal.SIGSTOP)
+    trial.signal("ash", "sleep", signal.SIGKILL)
+    trial.await_log("ended 137")
+    trial.infinity("job", "wait", trial.job)
+
+
+@test
+def frozen_server_stalls_no_node(trial):
+    trial.submit(2, trial.program(HERE / "stalled.py"))
+    trial.await_log("ready")
+    trial.signal("elm", "infinity-folder", signal.SIGSTOP)
+    trial.signal("ash", "stalled-rank", signal.SIGUSR1)
+    trial.await_log("going on")
+    assert "mapped" in trial.infinity("job", "ls", trial.job)
+    lease, = (each for each in json.loads(trial.infinity("host", "leases", "--json", host="ash")) if each["state"] == "running")
+    trial.infinity("host", "stop-lease", lease["id"], host="ash")
+    trial.await_no_sandbox("ash")
+    assert "ash" in trial.fail("job", "wait", trial.job)
+
+
+WRITING = "[ $R = 0 ] && sleep 600; echo early >kept; echo ready; while head -c 9M /dev/zero >large; do :; done; exit 1"
+
+
+@test
+def first_sandbox_killed_in_mid_write(trial):
+    trial.submit(2, trial.script(WRITING))
+    trial.await_log("ready")
+    trial.signal("elm", "infinity-folder", signal.SIGKILL)
+    said = trial.fail("job", "wait", trial.job)
+    assert "elm" in said and "shared folder" in said, said
+    assert (trial.folder / "kept").read_text() == "early\n"
+
+
+def kill_in_mid_write(trial, host):
+    trial.submit(2, trial.script(WRITING))
+    trial.await_log("ready")
+    trial.signal(host, "infinityd", signal.SIGKILL)
+    assert host in trial.fail("job", "wait", trial.job)
+    trial.await_no_sandbox()
+    trial.infinity("daemon", "start", host=host)
+
+
+@test
+def other_host_killed_in_mid_write(trial):
+    kill_in_mid_write(trial, "ash")
+    assert (trial.folder / "kept").read_text() == "early\n"
+
+
+@test
+def restart_files_outlive_their_hosts(trial):
+    """Ash writes one and dies; elm, the first host, dies in the second attempt; the third has that file."""
+    script = trial.script("[ $R = 1 ] || exit 0\n[ $INFINITY_HOST != ash ] || echo saved >restart\n"
+                          "[ $INFINITY_HOST != yew ] || exec cp restart found\necho $INFINITY_HOST up; sleep 600")
+    trial.run(4, "/bin/true")  # all are back from earlier tests
+    trial.submit(4, "-N", "2", "--restart-files", "restart", script)
+    for second, victim in ("ash", "ash"), ("fir", "elm"):
+        trial.await_log(f"{second} up")
+        trial.signal(victim, "infinityd", signal.SIGKILL)
+    trial.infinity("job", "wait", trial.job)
+    assert (trial.folder / "found").read_text() == "saved\n"
+    for host in "ash", "elm":
+        trial.infinity("daemon", "start", host=host)
+
+
+@test
+def first_host_killed_in_mid_write(trial):
+    kill_in_mid_write(trial, "elm")
+
+
+@test
+def host_without_fuse(trial):
+    with trial.mounted("ash", "--bind /dev/null", "/dev/fuse"):
+        trial.restart("ash")
+        assert "shared-folder is missing" in trial.lab.on("ash", "sh", "-c", f"{trial.lab.infinity} status 2>&1")
+        trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
+        trial.run(2, "--separate-folders", "./script")
+        trial.run(2, "taskadd", "--generate", "10")
+        eventually(lambda: re.search("ash: can't share a job's folder.*try --separate-folders",
+                                     trial.fail("run", *trial.options(2), "./script")))
+
+
+def main():
+    tests = [each for each in TESTS if each.__name__ in sys.argv[2:] or not sys.argv[2:]]
+    with LabGrid(BUILD, policy=["--slots", "2", "--offers", "lmp"]) as lab:
+        if not lab.shares_folders():
+            print("1..0 # SKIP /dev/fuse is not open to all; see tests/with-fuse.sh")
+            return
+        print(f"1..{len(tests)}")
+        for number, each in enumerate(tests, 1):
+            trial = Trial(lab, each.__name__)
+            try:
+                each(trial)
+                trial.await_no_sandbox()
+                print(f"ok {number} {each.__name__}", flush=True)
+            except Skip as why:
+                print(f"ok {number} {each.__name__} # SKIP {why}")
+
+
+if __name__ == "__main__":
+    main()
