@@ -35,14 +35,19 @@ def mpiexec(lab, program, *options):
 
 def measure(options, lab, ssh_config):
     program = os.path.join(os.path.abspath(options.build_dir), "bench", "trivial-mpi")
+    run = [*lab.enter(SUBMITTER), lab.infinity, "run", "--nodes", str(lab.n_hosts - 1)]
     commands = {
-        "infinity": [*lab.enter(SUBMITTER), lab.infinity, "run", "--nodes", str(lab.n_hosts - 1), program],
+        "infinity": [*run, program],
         "ssh": [*lab.enter(SUBMITTER), *mpiexec(lab, program, *remote_shell("ssh", f"-F {ssh_config}"))],
+        # Not next to the other job, whose hosts may still be tidying up.
+        "separate": [*run, "--separate-folders", program],
         # The agent needs this machine's /proc to find the hosts by, so of the submitter's namespaces
         # mpiexec is in those of the network and of the name.
         "agent": [*lab.enter(SUBMITTER, "--net", "--uts"),
                   *mpiexec(lab, program, *remote_shell(write_agent(lab)))],
     }
+    if not lab.shares_folders():
+        del commands["separate"]
     for command in commands.values():
         for _ in range(WARM_UPS):
             seconds(command)
@@ -68,6 +73,9 @@ def main():
             rounds = measure(options, lab, servers.client_config)
     table = [row(rounds, "ssh", "mpiexec over OpenSSH", "<= 0.8"),
              row(rounds, "agent", "mpiexec with an immediate agent", "<= 1.5")]
+    if "separate" in rounds[0]:
+        more_ms = statistics.median(1000 * (times["infinity"] - times["separate"]) for times in rounds)
+        table.append(rows.Row("what the shared folder adds to it", "ms", more_ms, None, None, "<= 30"))
     return rows.finish(table, options.json)
 
 

@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""The folder that the hosts of a job share, between two hosts of a lab: against sshfs, and staged inputs against the host's
+own disk. Both file systems are measured over a job's network, which is encrypted, and on a bare socket."""
+
+import collections
+import os
+import shutil
+import subprocess
+import sys
+
+import folder_work
+import references
+import rows
+from lab_grid import SUBMITTER, LabGrid
+
+# Without its caches, with which hosts don't see each other's files.
+SSHFS_OPTIONS = "directport=2222,direct_io,sshfs_sync,dir_cache=no,attr_timeout=0,entry_timeout=0"
+SIDES = ("job", "sshfs-job", "bare", "sshfs")
+
+
+class Sides:
+    """Elm's job directory, as ash sees it in a job, and at /tmp/SIDE. All ends with the lab."""
+
+    def __init__(self, lab, build_dir):
+        self.lab = lab
+        self.work = shutil.copy(folder_work.__file__, lab.directory)
+        self.on(SUBMITTER, "write", "/tmp/input")
+        self.job = self.start(SUBMITTER, lab.infinity, "run", "-q", "--host", "elm,ash", "--input", "/tmp/input", self.work, "rank")
+        self.job.stdout.readline()
+        self.dirs = {host: lab.on(host, "sh", "-c", "echo $INFINITY_HOME/leases/*/job").strip() for host in ("elm", "ash")}
+
+        program = os.path.join(os.path.abspath(build_dir), "grid", "infinity-folder")
+        lab.on("ash", "mkdir", "/tmp/bare", "/tmp/sshfs", "/tmp/sshfs-job")
+        self.start("elm", "env", "-C", self.dirs["elm"], self.work, "serve", "7847", program, "server")
+        self.start("ash", self.work, "mount", "/tmp/bare", program, "client", lab.addresses["elm"])
+        in_job_network = ["sh", "-c", 'exec nsenter --net --target "$(pgrep -o -x bwrap)" "$@"', "sh"]
+        for side, enter, address in ("sshfs", [], lab.addresses["elm"]), ("sshfs-job", in_job_network, "10.77.0.2"):
+            self.start("elm", *enter, self.work, "serve", "2222", "/usr/lib/openssh/sftp-server")
+            lab.on("ash", *enter, "sshfs", "-o", SSHFS_OPTIONS, f"{address}:{self.dirs['elm']}", f"/tmp/{side}")
+
+    def start(self, host, *command):
+        process = subprocess.Popen(self.lab.command(host, *command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                   stderr=subprocess.STDOUT, text=True)
+        said = process.stdout.readline()
+        if said != "ready\n":
+            sys.exit(f"{' '.join(command)}: {said}")
+        return process
+
+    def on(self, host, work, path):
+        return float(self.lab.on(host, self.work, work, path))
+
+    def in_job(self, work, name, rank=1):
+        self.lab.on("elm", "ln", "-s", f"{work} {name}", f"{self.dirs['elm']}/order-{rank}")
+        return float(self.job.stdout.readline())
+
+    def seconds(self, side, work, name):
+        return self.in_job(work, name) if side == "job" else self.on("ash", work, f"/tmp/{side}/{name}")
+
+    def remove(self, name):
+        self.lab.on("elm", "rm", f"{self.dirs['elm']}/{name}")
+
+
+def measure_round(sides, number, times):
+    times["rank 0", "write"].append(sides.in_job("write", "large", rank=0))
+    for side in SIDES:
+        times[side, "read"].append(sides.seconds(side, "read", "large"))
+    sides.remove("large")
+    for side in SIDES:
+        times[side, "write"].append(sides.seconds(side, "write", "large"))
+        sides.remove("large")
+        for work in "make", "ls":
+            times[side, work].append(sides.seconds(side, work, f"{side}-{number}"))
+
+    copy = f"{sides.dirs['ash']}/input"
+    # Once for nothing: a disk with a cache of its own would favour whoever reads second.
+    for work in "uncache", "read", "uncache":
+        sides.on("ash", work, copy)
+    times["disk", "cold"].append(sides.on("ash", "read", copy))
+    for work in "warm", "again":
+        times["disk", work].append(sides.on("ash", "read", copy))
+    sides.on("ash", "uncache", copy)
+    for work in "cold", "warm", "again":
+        if work != "again":
+            sides.in_job("uncache", "input")
+        times["job", work].append(sides.in_job("read", "input"))
+
+
+def make_table(times):
+    def row(what, side, reference, work, reach):
+        return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {reach}")
+
+    table = [row("1 GiB written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 1.8)]
+    for side, reference, where in (("job", "sshfs", "in a job; sshfs on a bare socket"),
+                                   ("job", "sshfs-job", "in a job; sshfs over its network"),
+                                   ("bare", "sshfs", "on a bare socket; sshfs too")):
+        table += [row(f"1 GiB written on another host, {where}", side, reference, "write", 1.8),
+                  row(f"1 GiB read on another host, {where}", side, reference, "read", 2.5),
+                  row(f"10,000 small files made, {where}", side, reference, "make", 1.5),
+                  row(f"ls -l of them, {where}", side, reference, "ls", 5)]
+    for work, how in ("cold", "from the disk"), ("warm", "from the host's memory"), ("again", "a second time"):
+        table.append(row(f"a staged GiB read {how}; the host's own copy", "job", "disk", work, 0.95))
+    return table
+
+
+def main():
+    parser = rows.parser(__doc__)
+    parser.add_argument("--install", action="store_true", help="install sshfs if it is missing")
+    options = parser.parse_args()
+    references.require(options.install, "sshfs", "openssh-sftp-server")
+    times = collections.defaultdict(list)
+    with LabGrid(options.build_dir, n_hosts=3) as lab:
+        if not lab.shares_folders():
+            sys.exit("/dev/fuse is not open to all; see tests/with-fuse.sh")
+        sides = Sides(lab, options.build_dir)
+        for number in range(options.rounds):
+            measure_round(sides, number, times)
+    return rows.finish(make_table(times), options.json)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
