@@ -109,7 +109,7 @@
     <!-- "" while this node is in no grid -->
     <property name="GridName" type="s" access="read"/>
     <property name="GridId" type="s" access="read"/>
-    <!-- whether this node founded its grid and can invite and remove -->
+    <!-- whether this node founded its grid -->
     <property name="IsFounder" type="b" access="read"/>
     <property name="Port" type="q" access="read"/>
     <property name="StateDirectory" type="s" access="read"/>
@@ -145,7 +145,8 @@
       <arg name="options" type="a{sv}" direction="in"/>
     </method>
     <!-- Makes an invite. LIFETIME_S: seconds, 0 for a day. USES: how many nodes may join by it, 0 for one. GIVES_GRANT: whether
-         they get the grid's welcome grant. -->
+         they get the grid's welcome grant. For the founder and inviters. The founder's node carries this out, and
+         RemoveMember, SetInviter and ListInviters too: they are Unreachable while it is off. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
@@ -160,9 +161,18 @@
     </method>
     <!-- Says goodbye to the grid and forgets it; refused while jobs or leases are open. -->
     <method name="LeaveGrid"/>
-    <!-- Founder only: revokes the certificate of a member, given by name or unique id prefix. -->
+    <!-- Founder and inviters: revokes the certificate of a member, given by name or unique id prefix. -->
     <method name="RemoveMember">
       <arg name="member" type="s" direction="in"/>
+    </method>
+    <!-- Founder only: whether a member may invite and remove. A former inviter's open invites expire. -->
+    <method name="SetInviter">
+      <arg name="member" type="s" direction="in"/>
+      <arg name="is_inviter" type="b" direction="in"/>
+    </method>
+    <!-- INVITERS: peer id and name of each. -->
+    <method name="ListInviters">
+      <arg name="inviters" type="a(ss)" direction="out"/>
     </method>
     <!-- Takes part in the grid again; the owner's word, kept over restarts. Answers when the network is open, or with
          what prevents it; State tells of the rest. Ends a disconnecting that has not ended. -->

@@ -172,5 +172,5 @@ inf_client_window_update_actions (InfClientWindow *self)
     enable (self, of_main[i], is_main);
   enable (self, "sign-out", is_main && identity && inf_dbus_identity1_get_sealed (identity));
   enable (self, "run", is_main && inf_client_submit_can_run (inf_client_window_get_submit (self)));
-  enable (self, "invite", is_main && node && inf_dbus_node1_get_is_founder (node));
+  enable (self, "invite", is_main && node);
 }

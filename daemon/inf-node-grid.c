@@ -6,7 +6,9 @@
 
 #include <string.h>
 
-/* Founding, joining and leaving a grid, and what only the founder may do. */
+/* Founding, joining and leaving a grid, and what is asked of the founder's node. */
+
+#define ORDER_TIMEOUT_MS 10000
 
 /* What the owner called it, else its host name, as far as that can be one. */
 static char *
@@ -127,24 +129,6 @@ inf_node_leave_grid (InfNode *node, GError **error)
   return TRUE;
 }
 
-/**
- * inf_node_invite:
- * @node: the founder's node
- * @terms: what the invite is good for
- * @ret_expires_unix_us: (out): until when
- * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_DENIED at anybody but the founder
- *
- * Returns: (transfer full) (nullable): the token
- */
-char *
-inf_node_invite (InfNode *node, const InfInviteTerms *terms, gint64 *ret_expires_unix_us,
-                 GError **error)
-{
-  if (!inf_node_require_session (node, error))
-    return NULL;
-  return inf_session_invite (node->session, terms, ret_expires_unix_us, error);
-}
-
 /* Multicast doesn't reach everywhere: where the invite led to is where gossip begins. */
 static void
 seek_at (InfNode *self, const char *const *addresses)
@@ -247,24 +231,71 @@ inf_node_find_peer (InfNode *node, const char *text, GError **error)
   return found ? inf_peer_info_ref (found) : NULL;
 }
 
-/**
- * inf_node_remove_member:
- * @node: the founder's node
- * @member: a name, or a prefix of an id
- * @error: #INF_ERROR_DENIED at anybody but the founder, #INF_ERROR_NOT_FOUND
- */
-gboolean
-inf_node_remove_member (InfNode *node, const char *member, GError **error)
+static void
+on_order_answered (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfPeerInfo) peer = inf_node_find_peer (node, member, error);
+  g_autoptr (GTask) task = user_data;
+  InfGridOrderVerb verb = GPOINTER_TO_UINT (g_task_get_task_data (task));
+  GError *error = NULL;
+  g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, &error);
+  GVariant *reply = bytes ? inf_grid_order_decode_reply (verb, bytes, &error) : NULL;
 
-  if (!peer)
-    return FALSE;
-  if (peer->is_self)
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE)
+      || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
+    g_prefix_error (&error, "this needs the founder's node: ");
+  if (reply)
+    g_task_return_pointer (task, reply, (GDestroyNotify)g_variant_unref);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_node_send_order_async:
+ * @node: a node
+ * @order: for the founder's node, which may be this one
+ * @callback: when it was carried out, or not
+ * @user_data: for @callback
+ */
+void
+inf_node_send_order_async (InfNode *node, const InfGridOrder *order, GAsyncReadyCallback callback,
+                           gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
+  GError *error = NULL;
+  InfPeerId id;
+
+  if (!inf_node_require_session (node, &error))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the founder can't remove itself; run “infinity grid leave”");
-      return FALSE;
+      g_task_return_error (task, error);
+      return;
     }
-  return inf_session_revoke (node->session, &peer->id, error);
+  InfJobContext *context = inf_session_get_context (node->session);
+  inf_peer_id_of_key (inf_grid_get_founder (inf_membership_get_grid (node->membership)), &id);
+  g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (context->gossip, &id);
+  if (!founder)
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE,
+                               "this needs the founder's node, which is not connected");
+      return;
+    }
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (&id, (const char *const *)founder->addresses);
+  g_autoptr (GBytes) request = inf_grid_order_encode (order);
+  g_task_set_task_data (task, GUINT_TO_POINTER (order->verb), NULL);
+  inf_links_call_async (context->links, endpoint, INF_METHOD_GRID_ORDER, request, ORDER_TIMEOUT_MS,
+                        NULL, on_order_answered, g_steal_pointer (&task));
+}
+
+/**
+ * inf_node_send_order_finish:
+ * @node: a node
+ * @result: what the callback got
+ * @error: as inf_node_require_session(), inf_links_call_finish() and inf_grid_order_carry_out()
+ *
+ * Returns: (transfer full) (nullable): as inf_grid_order_decode_reply()
+ */
+GVariant *
+inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
 }

@@ -9,6 +9,7 @@
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfer-queue.h"
+#include "discovery/identity/inf-grid-order.h"
 #include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat.h"
 #include "grid/host/inf-lender.h"
@@ -102,12 +103,12 @@ gboolean inf_node_found_grid (InfNode *node, const char *grid_name, const char *
                               guint64 grant_ucredits, GError **error);
 gboolean inf_node_ensure_grid (InfNode *node, GError **error);
 gboolean inf_node_leave_grid (InfNode *node, GError **error);
-char *inf_node_invite (InfNode *node, const InfInviteTerms *terms, gint64 *ret_expires_unix_us,
-                       GError **error);
 void inf_node_join_async (InfNode *node, const char *token, const char *node_name,
                           GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error);
-gboolean inf_node_remove_member (InfNode *node, const char *member, GError **error);
+void inf_node_send_order_async (InfNode *node, const InfGridOrder *order,
+                                GAsyncReadyCallback callback, gpointer user_data);
+GVariant *inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GError **error);
 
 gboolean inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);

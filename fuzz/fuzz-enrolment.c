@@ -1,9 +1,10 @@
 #include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-grid-order.h"
 #include "fuzz-grid.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Both bodies of an enrolment, each given to the side that receives it. */
+/* Both bodies of an enrolment and of an order, each given to the side that receives it. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -11,12 +12,12 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   static InfMembership *founder;
   static InfKeypair *joiner;
   static InfInvite *invite;
+  const char *addresses[] = { "192.0.2.1:7848", NULL };
   g_autoptr (InfInviteBook) book = inf_invite_book_new ();
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
 
   if (!founder)
     {
-      const char *addresses[] = { "192.0.2.1:7848", NULL };
       founder = fuzz_membership (1);
       joiner = fuzz_keypair (9);
       invite = inf_invite_new (inf_membership_get_grid (founder),
@@ -28,5 +29,16 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   GBytes *reply = inf_enrolment_answer (founder, book, bytes, FUZZ_NOW_UNIX_US, NULL);
   g_clear_pointer (&reply, g_bytes_unref);
   inf_membership_unref (inf_enrolment_accept (joiner, invite, bytes, FUZZ_NOW_UNIX_US, NULL));
+
+  InfGridOrder order;
+  if (inf_grid_order_decode (bytes, &order, NULL))
+    g_bytes_unref (inf_grid_order_carry_out (
+        &order, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, book,
+        addresses, FUZZ_NOW_UNIX_US, NULL));
+  for (InfGridOrderVerb verb = 0; verb <= INF_GRID_ORDER_LIST; verb++)
+    {
+      GVariant *decoded = inf_grid_order_decode_reply (verb, bytes, NULL);
+      g_clear_pointer (&decoded, g_variant_unref);
+    }
   return 0;
 }

@@ -10,6 +10,7 @@
 #include "discovery/gossip/message/inf-record.h"
 #include "discovery/gossip/swim/inf-rumour-queue.h"
 #include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-grid-order.h"
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-item.h"
@@ -237,6 +238,10 @@ write_identity (void)
   write_seed ("invite", "token", token_bytes);
   write_seed ("enrolment", "request", request);
   write_seed ("enrolment", "reply", reply);
+
+  const InfGridOrder order = { INF_GRID_ORDER_INVITE, .n_uses = 30 };
+  g_autoptr (GBytes) order_bytes = inf_grid_order_encode (&order);
+  write_seed ("enrolment", "order", order_bytes);
 }
 
 static void

@@ -162,5 +162,5 @@ inf_host_window_update_actions (InfHostWindow *self)
   enable (self, "show-page", is_main);
   enable (self, "show-room", is_main);
   enable (self, "search", is_main);
-  enable (self, "invite", is_main && node && inf_dbus_node1_get_is_founder (node));
+  enable (self, "invite", is_main && node);
 }

@@ -6,9 +6,12 @@
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
 
+#define MAX_DAYS 3650
+
 static char *opt_node_name;
 static char *opt_grant;
 static char *opt_lifetime;
+static char *opt_days;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
 
@@ -51,9 +54,17 @@ run_invite (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL;
   InfDBusNode1 *node;
-  guint64 lifetime_s = 0;
+  guint64 lifetime_s, days = 0;
   gint64 expires_unix_us;
 
+  if (opt_days
+      && (opt_lifetime || !g_ascii_string_to_unsigned (opt_days, 10, 1, MAX_DAYS, &days, NULL)))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--days takes a number from 1 to %d, and does not go with --lifetime", MAX_DAYS);
+      return INF_EXIT_USAGE;
+    }
+  lifetime_s = days * 24 * 3600;
   if (opt_lifetime && !inf_quantity_parse_duration (opt_lifetime, &lifetime_s, error))
     return INF_EXIT_USAGE;
   if (opt_lifetime && (lifetime_s == 0 || lifetime_s > G_MAXUINT32))
@@ -125,6 +136,59 @@ run_remove (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static int
+set_inviter (const char *member, gboolean is_inviter, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  InfDBusNode1 *node = open_node (&client, error);
+
+  if (!node || !inf_dbus_node1_call_set_inviter_sync (node, member, is_inviter, NULL, error))
+    return INF_EXIT_FAILURE;
+  if (is_inviter)
+    inf_terminal_message ("%s can now invite and remove, whenever this node is connected.", member);
+  else
+    inf_terminal_message ("%s is no longer an inviter, and its open invites have expired.", member);
+  return INF_EXIT_SUCCESS;
+}
+
+static int
+run_appoint (char **arguments, GError **error)
+{
+  return set_inviter (arguments[0], TRUE, error);
+}
+
+static int
+run_dismiss (char **arguments, GError **error)
+{
+  return set_inviter (arguments[0], FALSE, error);
+}
+
+static int
+run_inviters (char **arguments, GError **error)
+{
+  static const InfColumn columns[]
+      = { { "name", "NAME", INF_CELL_TEXT }, { "id", "ID", INF_CELL_TEXT }, { NULL } };
+  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (InfClient) client = NULL;
+  g_autoptr (GVariant) inviters = NULL, rows = NULL;
+  InfDBusNode1 *node;
+  const char *id, *name;
+  GVariantIter iter;
+  int status;
+
+  if (!inf_list_begin (columns, &status, error))
+    return status;
+  node = open_node (&client, error);
+  if (!node || !inf_dbus_node1_call_list_inviters_sync (node, &inviters, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_variant_iter_init (&iter, inviters);
+  while (g_variant_iter_next (&iter, "(&s&s)", &id, &name))
+    g_variant_builder_add_parsed (&builder, "{'id': <%s>, 'name': <%s>}", id, name);
+  rows = g_variant_ref_sink (g_variant_builder_end (&builder));
+  return inf_list_print (columns, "id", rows,
+                         "Only the founder invites; “infinity grid appoint” names others.", error);
+}
+
 static const InfColumn member_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "id", "ID", INF_CELL_ID },
@@ -164,6 +228,7 @@ static const GOptionEntry create_options[] = {
 static const GOptionEntry invite_options[] = {
   { "lifetime", 0, 0, G_OPTION_ARG_STRING, &opt_lifetime,
     "How long the invite can be used, such as 1h or 7d (default: a day)", "DURATION" },
+  { "days", 0, 0, G_OPTION_ARG_STRING, &opt_days, "The lifetime in days", "NUMBER" },
   { "uses", 0, 0, G_OPTION_ARG_INT, &opt_uses, "How many nodes may join by it (default: 1)",
     "NUMBER" },
   { "grant", 0, 0, G_OPTION_ARG_NONE, &opt_gives_grant,
@@ -201,10 +266,28 @@ const InfCommand inf_commands_grid[] = {
     .run = run_members },
   { .name = "grid remove",
     .arguments = "MEMBER",
-    .summary = "Revoke a member's certificate (founder only)",
+    .summary = "Revoke a member's certificate (founder and inviters)",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_remove },
+  { .name = "grid appoint",
+    .arguments = "MEMBER",
+    .summary = "Let a member invite and remove (founder only)",
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_appoint },
+  { .name = "grid dismiss",
+    .arguments = "MEMBER",
+    .summary = "Make an inviter an ordinary member (founder only)",
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_dismiss },
+  { .name = "grid inviters",
+    .summary = "List who besides the founder may invite and remove",
+    .options = members_options,
+    .run = run_inviters },
   { NULL },
 };

@@ -80,20 +80,27 @@ handle_create_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, c
   return TRUE;
 }
 
+/* The founder's replies have the types of these methods' results. */
+static void
+on_order_answered (GObject *source, GAsyncResult *result, gpointer invocation)
+{
+  GError *error = NULL;
+  g_autoptr (GVariant) reply = inf_node_send_order_finish (INF_NODE (source), result, &error);
+
+  if (reply)
+    g_dbus_method_invocation_return_value (invocation, reply);
+  else
+    g_dbus_method_invocation_take_error (invocation, error);
+}
+
 static gboolean
 handle_invite (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, guint lifetime_s,
                guint uses, gboolean gives_grant, View *view)
 {
-  const InfInviteTerms terms
-      = { (gint64)lifetime_s * G_USEC_PER_SEC, .n_uses = uses, .gives_grant = gives_grant };
-  GError *error = NULL;
-  gint64 expires_unix_us = 0;
-  g_autofree char *token = inf_node_invite (view->node, &terms, &expires_unix_us, &error);
+  const InfGridOrder order = { INF_GRID_ORDER_INVITE, .lifetime_s = lifetime_s, .n_uses = uses,
+                               .gives_grant = gives_grant };
 
-  if (token)
-    inf_dbus_node1_complete_invite (skeleton, invocation, token, expires_unix_us);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
+  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
   return TRUE;
 }
 
@@ -129,16 +136,50 @@ handle_leave_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, Vi
   return TRUE;
 }
 
+/* A whole id also names a member that gossip has forgotten. */
+static void
+send_order_about (InfNode *node, InfGridOrderVerb verb, const char *member,
+                  GDBusMethodInvocation *invocation)
+{
+  InfGridOrder order = { verb };
+
+  if (!inf_peer_id_from_text (member, &order.member))
+    {
+      GError *error = NULL;
+      g_autoptr (InfPeerInfo) peer = inf_node_find_peer (node, member, &error);
+      if (!peer)
+        {
+          g_dbus_method_invocation_take_error (invocation, error);
+          return;
+        }
+      order.member = peer->id;
+    }
+  inf_node_send_order_async (node, &order, on_order_answered, invocation);
+}
+
 static gboolean
 handle_remove_member (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *member,
                       View *view)
 {
-  GError *error = NULL;
+  send_order_about (view->node, INF_GRID_ORDER_REMOVE, member, invocation);
+  return TRUE;
+}
 
-  if (inf_node_remove_member (view->node, member, &error))
-    inf_dbus_node1_complete_remove_member (skeleton, invocation);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
+static gboolean
+handle_set_inviter (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *member,
+                    gboolean is_inviter, View *view)
+{
+  send_order_about (view->node, is_inviter ? INF_GRID_ORDER_APPOINT : INF_GRID_ORDER_DISMISS,
+                    member, invocation);
+  return TRUE;
+}
+
+static gboolean
+handle_list_inviters (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
+{
+  const InfGridOrder order = { INF_GRID_ORDER_LIST };
+
+  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
   return TRUE;
 }
 
@@ -266,6 +307,8 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect (skeleton, "handle-join-grid", G_CALLBACK (handle_join_grid), view);
   g_signal_connect (skeleton, "handle-leave-grid", G_CALLBACK (handle_leave_grid), view);
   g_signal_connect (skeleton, "handle-remove-member", G_CALLBACK (handle_remove_member), view);
+  g_signal_connect (skeleton, "handle-set-inviter", G_CALLBACK (handle_set_inviter), view);
+  g_signal_connect (skeleton, "handle-list-inviters", G_CALLBACK (handle_list_inviters), view);
   g_signal_connect (skeleton, "handle-list-peers", G_CALLBACK (handle_list_peers), view);
   g_signal_connect (skeleton, "handle-get-peer", G_CALLBACK (handle_get_peer), view);
   g_signal_connect (skeleton, "handle-add-peer-address", G_CALLBACK (handle_add_peer_address),

@@ -2,18 +2,19 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-grid-order.h"
 
-#include <sodium.h>
 #include <string.h>
 
 /* Invites and what becomes of them: the founder's side serves `grid.enrol` to sessions that came
- * with an invite's secret; the joiner's side is one call. */
+ * with an invite's secret, and `grid.order` to members; the joiner's side is one call. */
 
-#define DEFAULT_LIFETIME_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 #define JOIN_TIMEOUT_MS 15000
 
 struct _InfEnrolmentService
 {
+  InfLinks *links;
+  InfGossip *gossip;
   InfMembership *membership;
   InfInviteBook *book;
   char *state_dir;
@@ -56,9 +57,53 @@ on_enrol (InfLinkCall *call, gpointer user_data)
     inf_link_call_return_error (call, error);
 }
 
+/* Where this node may be found: its own addresses, among as many as an invite has room for the one
+ * at which others see it. */
+static char **
+list_addresses_for_invite (InfGossip *gossip)
+{
+  g_auto (GStrv) own = inf_gossip_dup_own_addresses (gossip);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, inf_gossip_get_self_id (gossip));
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  gboolean is_seen = info && *info->observed_address;
+
+  for (guint i = 0; own[i] && i < INF_INVITE_MAX_ADDRESSES - (is_seen ? 1 : 0); i++)
+    g_strv_builder_add (builder, own[i]);
+  if (is_seen)
+    g_strv_builder_add (builder, info->observed_address);
+  return g_strv_builder_end (builder);
+}
+
+static void
+on_order (InfLinkCall *call, gpointer user_data)
+{
+  InfEnrolmentService *service = user_data;
+  g_auto (GStrv) addresses = list_addresses_for_invite (service->gossip);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply = NULL;
+  InfGridOrder order = { 0 };
+
+  if (inf_grid_order_decode (inf_link_call_get_request (call), &order, &error))
+    reply = inf_grid_order_carry_out (&order, inf_link_call_get_peer_id (call), service->membership,
+                                      service->book, (const char *const *)addresses,
+                                      g_get_real_time (), &error);
+  if (!reply || (order.verb != INF_GRID_ORDER_LIST && !save (service, &error)))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  if (order.verb == INF_GRID_ORDER_REMOVE)
+    {
+      inf_gossip_publish_revocations (service->gossip);
+      inf_links_disconnect (service->links, &order.member);
+    }
+  inf_link_call_return (call, reply);
+}
+
 /**
  * inf_enrolment_service_new:
  * @links: (transfer none): serves the enrolment; stopped before the service is freed
+ * @gossip: (transfer none): outlives the service
  * @membership: (transfer none): the founder's
  * @state_dir: where invites are kept
  * @error: when the invites can't be read
@@ -66,19 +111,23 @@ on_enrol (InfLinkCall *call, gpointer user_data)
  * Returns: (transfer full) (nullable): the service
  */
 InfEnrolmentService *
-inf_enrolment_service_new (InfLinks *links, InfMembership *membership, const char *state_dir,
-                           GError **error)
+inf_enrolment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
+                           const char *state_dir, GError **error)
 {
   g_autoptr (InfInviteBook) book = inf_invite_book_load (state_dir, error);
 
   if (!book)
     return NULL;
   InfEnrolmentService *service = g_new0 (InfEnrolmentService, 1);
+  service->links = links;
+  service->gossip = gossip;
   service->membership = inf_membership_ref (membership);
   service->book = g_steal_pointer (&book);
   service->state_dir = g_strdup (state_dir);
   inf_links_set_enrol (links, may_enrol, service, NULL);
   inf_links_add_method (links, INF_METHOD_ENROL, INF_LINK_METHOD_ENROLMENT, on_enrol, service,
+                        NULL);
+  inf_links_add_method (links, INF_METHOD_GRID_ORDER, INF_LINK_METHOD_MEMBERS, on_order, service,
                         NULL);
   return service;
 }
@@ -92,40 +141,6 @@ inf_enrolment_service_free (InfEnrolmentService *service)
   inf_invite_book_free (service->book);
   g_free (service->state_dir);
   g_free (service);
-}
-
-/**
- * inf_enrolment_service_invite:
- * @service: the founder's
- * @addresses: (array zero-terminated=1): where the founder is reached
- * @terms: what the invite is good for; a lifetime of 0 is a day, no uses are one
- * @ret_expires_unix_us: (out): until when it holds
- * @error: what the book says, or why it can't be saved
- *
- * Returns: (transfer full) (nullable): the token
- */
-char *
-inf_enrolment_service_invite (InfEnrolmentService *service, const char *const *addresses,
-                              const InfInviteTerms *terms, gint64 *ret_expires_unix_us,
-                              GError **error)
-{
-  guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
-  gint64 now_us = g_get_real_time ();
-  InfInviteTerms complete = *terms;
-
-  if (complete.lifetime_us == 0)
-    complete.lifetime_us = DEFAULT_LIFETIME_US;
-  complete.n_uses = MAX (complete.n_uses, 1);
-  randombytes_buf (secret, sizeof secret);
-  if (!inf_invite_book_create (service->book, secret, now_us, &complete, error)
-      || !inf_invite_book_save (service->book, service->state_dir, error))
-    return NULL;
-  InfKeypair *keypair = inf_membership_get_keypair (service->membership);
-  g_autoptr (InfInvite) invite = inf_invite_new (inf_membership_get_grid (service->membership),
-                                                 inf_keypair_get_public_key (keypair), addresses,
-                                                 secret, now_us + complete.lifetime_us);
-  *ret_expires_unix_us = now_us + complete.lifetime_us;
-  return inf_invite_to_text (invite);
 }
 
 typedef struct

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/gossip/inf-gossip.h"
 #include "discovery/identity/inf-membership.h"
 #include "discovery/link/inf-links.h"
 
@@ -7,17 +8,15 @@
 
 G_BEGIN_DECLS
 
-#define INF_METHOD_ENROL "grid.enrol" /* identity's enrolment request → reply */
+#define INF_METHOD_ENROL "grid.enrol"      /* identity's enrolment request → reply */
+#define INF_METHOD_GRID_ORDER "grid.order" /* an #InfGridOrder → its reply */
 
 typedef struct _InfEnrolmentService InfEnrolmentService;
 
-InfEnrolmentService *inf_enrolment_service_new (InfLinks *links, InfMembership *membership,
-                                                const char *state_dir, GError **error);
+InfEnrolmentService *inf_enrolment_service_new (InfLinks *links, InfGossip *gossip,
+                                                InfMembership *membership, const char *state_dir,
+                                                GError **error);
 void inf_enrolment_service_free (InfEnrolmentService *service);
-
-char *inf_enrolment_service_invite (InfEnrolmentService *service, const char *const *addresses,
-                                    const InfInviteTerms *terms, gint64 *ret_expires_unix_us,
-                                    GError **error);
 
 void inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
                                GAsyncReadyCallback callback, gpointer user_data);

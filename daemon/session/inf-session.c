@@ -355,8 +355,8 @@ start_enrolment (gpointer owner, GError **error)
 
   if (!inf_membership_is_founder (self->parts.membership))
     return NULL;
-  return inf_enrolment_service_new (get_links (self), self->parts.membership, self->parts.state_dir,
-                                    error);
+  return inf_enrolment_service_new (get_links (self), inf_session_get_gossip (self),
+                                    self->parts.membership, self->parts.state_dir, error);
 }
 
 /* host: the leases of others here, and who looks at them */
@@ -752,72 +752,4 @@ inf_session_count_leases (InfSession *session)
   g_autoptr (GPtrArray) leases = inf_lender_list (inf_session_get_lender (session));
 
   return leases->len;
-}
-
-/* Where this node may be found: its own addresses, among as many as an invite has room for the one
- * at which others see it. */
-static char **
-list_addresses_for_invite (InfGossip *gossip)
-{
-  g_auto (GStrv) own = inf_gossip_dup_own_addresses (gossip);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, inf_gossip_get_self_id (gossip));
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  gboolean is_seen = info && *info->observed_address;
-
-  for (guint i = 0; own[i] && i < INF_INVITE_MAX_ADDRESSES - (is_seen ? 1 : 0); i++)
-    g_strv_builder_add (builder, own[i]);
-  if (is_seen)
-    g_strv_builder_add (builder, info->observed_address);
-  return g_strv_builder_end (builder);
-}
-
-/**
- * inf_session_invite:
- * @session: a started session
- * @terms: what the invite is good for
- * @ret_expires_unix_us: (out): until when
- * @error: #INF_ERROR_DENIED at anybody but the founder
- *
- * Returns: (transfer full) (nullable): the token
- */
-char *
-inf_session_invite (InfSession *session, const InfInviteTerms *terms, gint64 *ret_expires_unix_us,
-                    GError **error)
-{
-  InfEnrolmentService *enrolment = inf_service_stack_find (session->services, "enrolment");
-
-  if (!enrolment)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "only the grid's founder can invite; ask its owner for an invite");
-      return NULL;
-    }
-  g_auto (GStrv) addresses = list_addresses_for_invite (inf_session_get_gossip (session));
-  return inf_enrolment_service_invite (enrolment, (const char *const *)addresses, terms,
-                                       ret_expires_unix_us, error);
-}
-
-/**
- * inf_session_revoke:
- * @session: a started session
- * @peer_id: a member
- * @error: #INF_ERROR_DENIED at anybody but the founder, or what the membership says
- */
-gboolean
-inf_session_revoke (InfSession *session, const InfPeerId *peer_id, GError **error)
-{
-  InfMembership *membership = session->parts.membership;
-
-  if (!inf_membership_is_founder (membership))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "only the grid's founder can remove members");
-      return FALSE;
-    }
-  if (!inf_membership_revoke (membership, peer_id, error)
-      || !inf_membership_save (membership, session->parts.state_dir, error))
-    return FALSE;
-  inf_gossip_publish_revocations (inf_session_get_gossip (session));
-  inf_links_disconnect (get_links (session), peer_id);
-  return TRUE;
 }

@@ -6,7 +6,6 @@
 #include "daemon/session/inf-result-writer.h"
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/files/inf-transfer-queue.h"
-#include "discovery/identity/inf-invite-book.h"
 #include "discovery/registry/inf-registry.h"
 #include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat.h"
@@ -86,9 +85,5 @@ InfRegistry *inf_session_get_registry (InfSession *session);
 InfJobContext *inf_session_get_context (InfSession *session);
 InfChat *inf_session_get_chat (InfSession *session);
 guint16 inf_session_get_port (InfSession *session);
-
-char *inf_session_invite (InfSession *session, const InfInviteTerms *terms,
-                          gint64 *ret_expires_unix_us, GError **error);
-gboolean inf_session_revoke (InfSession *session, const InfPeerId *peer_id, GError **error);
 
 G_END_DECLS

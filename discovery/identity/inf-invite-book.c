@@ -24,12 +24,15 @@
 #define BOOK_TYPE G_VARIANT_TYPE ("a(ayxayay)")
 /* An addition: the digests, one after the other, of secrets that give no welcome grant. */
 #define WITHOUT_GRANT 1
+/* Another: the id of each entry's inviter, one after the other. */
+#define INVITERS 2
 
 typedef struct
 {
   guint8 digest[INF_SHA256_SIZE_BYTES];
   gint64 expires_unix_us;
   gboolean gives_grant;
+  InfPeerId inviter;
   gboolean is_spent;
   InfPeerId subject;
   GBytes *certificate;
@@ -105,6 +108,17 @@ read_grants (InfInviteBook *book, GBytes *bytes)
       }
 }
 
+static void
+read_inviters (InfInviteBook *book, GBytes *bytes)
+{
+  g_autoptr (GBytes) addition = inf_wire_find_addition (bytes, BOOK_TYPE, INVITERS);
+  gsize size = 0;
+  const InfPeerId *ids = addition ? g_bytes_get_data (addition, &size) : NULL;
+
+  for (gsize i = 0; i < MIN (size / sizeof *ids, book->entries->len); i++)
+    ((Entry *)book->entries->pdata[i])->inviter = ids[i];
+}
+
 /**
  * inf_invite_book_from_bytes:
  * @bytes: what inf_invite_book_to_bytes() gave
@@ -133,6 +147,7 @@ inf_invite_book_from_bytes (GBytes *bytes, GError **error)
       g_ptr_array_add (book->entries, entry);
     }
   read_grants (book, bytes);
+  read_inviters (book, bytes);
   return g_steal_pointer (&book);
 }
 
@@ -167,6 +182,7 @@ GBytes *
 inf_invite_book_to_bytes (const InfInviteBook *book)
 {
   g_autoptr (GByteArray) without_grant = g_byte_array_new ();
+  g_autoptr (GByteArray) inviters = g_byte_array_new ();
   const guint8 *last = NULL;
   GVariantBuilder builder;
 
@@ -184,10 +200,14 @@ inf_invite_book_to_bytes (const InfInviteBook *book)
       if (!entry->gives_grant && (!last || memcmp (last, entry->digest, sizeof entry->digest) != 0))
         g_byte_array_append (without_grant, entry->digest, sizeof entry->digest);
       last = entry->digest;
+      g_byte_array_append (inviters, entry->inviter.bytes, sizeof entry->inviter);
     }
-  return inf_wire_encode_extended (
-      INF_KIND_INVITE_BOOK_FILE, g_variant_builder_end (&builder), WITHOUT_GRANT,
-      inf_wire_variant_from_data (without_grant->data, without_grant->len));
+  GVariant *additions
+      = g_variant_new_parsed ("[(%y, %@ay), (%y, %@ay)]", WITHOUT_GRANT,
+                              inf_wire_variant_from_data (without_grant->data, without_grant->len),
+                              INVITERS, inf_wire_variant_from_data (inviters->data, inviters->len));
+  return inf_wire_encode_with_additions (INF_KIND_INVITE_BOOK_FILE,
+                                         g_variant_builder_end (&builder), additions);
 }
 
 /**
@@ -272,6 +292,7 @@ inf_invite_book_create (InfInviteBook *book, const guint8 secret[INF_INVITE_SECR
       inf_sha256_of_data (secret, INF_INVITE_SECRET_SIZE_BYTES, entry->digest);
       entry->expires_unix_us = now_unix_us + terms->lifetime_us;
       entry->gives_grant = terms->gives_grant;
+      entry->inviter = terms->inviter;
       g_ptr_array_add (book->entries, entry);
     }
   return TRUE;
@@ -400,4 +421,21 @@ inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRE
   entry->is_spent = TRUE;
   entry->subject = *subject;
   entry->certificate = g_bytes_ref (certificate);
+}
+
+/**
+ * inf_invite_book_withdraw:
+ * @book: a book
+ * @inviter: whose invites expire now
+ * @now_unix_us: the time
+ */
+void
+inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us)
+{
+  for (guint i = 0; i < book->entries->len; i++)
+    {
+      Entry *entry = book->entries->pdata[i];
+      if (inf_peer_id_equal (&entry->inviter, inviter))
+        entry->expires_unix_us = MIN (entry->expires_unix_us, now_unix_us);
+    }
 }

@@ -14,14 +14,16 @@ G_BEGIN_DECLS
  * @lifetime_us: how long the invite holds
  * @n_uses: how many nodes may join by it, at least 1
  * @gives_grant: whether they get the grid's welcome grant
+ * @inviter: who asked for the invite
  *
- * What the founder decides of an invite. A plain value.
+ * What an invite is good for. A plain value.
  */
 typedef struct
 {
   gint64 lifetime_us;
   guint n_uses;
   gboolean gives_grant;
+  InfPeerId inviter;
 } InfInviteTerms;
 
 /**
@@ -55,6 +57,7 @@ gboolean inf_invite_book_gives_grant (InfInviteBook *book,
                                       const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES]);
 void inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                             const InfPeerId *subject, GBytes *certificate);
+void inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteBook, inf_invite_book_free)
 

@@ -16,6 +16,19 @@
 /* grid, own certificate, revocations, next serial, welcome grant, issued (serial, peer, name, time)
  */
 #define FILE_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayaytta(taysx))")
+/* An addition: the ids of the inviters, one after the other. */
+#define INVITERS 1
+
+static void
+read_inviters (InfMembership *membership, GBytes *bytes)
+{
+  g_autoptr (GBytes) addition = inf_wire_find_addition (bytes, FILE_TYPE, INVITERS);
+  gsize size = 0;
+  const InfPeerId *ids = addition ? g_bytes_get_data (addition, &size) : NULL;
+
+  for (gsize i = 0; i < size / sizeof *ids; i++)
+    g_ptr_array_add (membership->inviters, inf_peer_id_copy (&ids[i]));
+}
 
 static gboolean
 read_issued (InfMembership *membership, GVariant *list)
@@ -91,7 +104,9 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
       = inf_wire_decode (bytes, INF_KIND_MEMBERSHIP_FILE, FILE_TYPE, MAX_SIZE_BYTES, error);
   InfMembership *membership = body ? membership_from_file (body, keypair, error) : NULL;
 
-  if (!membership)
+  if (membership)
+    read_inviters (membership, bytes);
+  else
     g_prefix_error (error, "%s/" FILE_NAME ": ", state_dir);
   return membership;
 }
@@ -109,8 +124,11 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 gboolean
 inf_membership_save (const InfMembership *membership, const char *state_dir, GError **error)
 {
+  g_autoptr (GByteArray) inviters = g_byte_array_new ();
   GVariantBuilder issued_list;
 
+  for (guint i = 0; i < membership->inviters->len; i++)
+    g_byte_array_append (inviters, membership->inviters->pdata[i], sizeof (InfPeerId));
   g_variant_builder_init (&issued_list, G_VARIANT_TYPE ("a(taysx)"));
   for (guint i = 0; i < membership->issued->len; i++)
     {
@@ -126,7 +144,9 @@ inf_membership_save (const InfMembership *membership, const char *state_dir, GEr
       inf_wire_variant_from_bytes (inf_certificate_get_bytes (membership->certificate)),
       inf_wire_variant_from_bytes (revocations), membership->next_serial,
       membership->grant_ucredits, g_variant_builder_end (&issued_list));
-  g_autoptr (GBytes) bytes = inf_wire_encode (INF_KIND_MEMBERSHIP_FILE, body);
+  g_autoptr (GBytes) bytes
+      = inf_wire_encode_extended (INF_KIND_MEMBERSHIP_FILE, body, INVITERS,
+                                  inf_wire_variant_from_data (inviters->data, inviters->len));
   return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
 }
 

@@ -14,6 +14,7 @@ struct _InfMembership
   guint64 next_serial;
   guint64 grant_ucredits;
   GPtrArray *issued;
+  GPtrArray *inviters; /* InfPeerId; only the founder has any */
 };
 
 InfMembership *inf_membership_new (InfKeypair *keypair, InfGrid *grid);

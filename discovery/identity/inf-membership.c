@@ -26,6 +26,7 @@ inf_membership_new (InfKeypair *keypair, InfGrid *grid)
   membership->grid = inf_grid_ref (grid);
   membership->next_serial = 1;
   membership->issued = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_issued_free);
+  membership->inviters = g_ptr_array_new_with_free_func (g_free);
   return membership;
 }
 
@@ -121,6 +122,7 @@ inf_membership_unref (InfMembership *membership)
   inf_certificate_unref (membership->certificate);
   inf_revocations_unref (membership->revocations);
   g_ptr_array_unref (membership->issued);
+  g_ptr_array_unref (membership->inviters);
   g_free (membership);
 }
 

@@ -351,6 +351,57 @@ test_a_removed_member_is_cut_off (void)
 }
 
 static void
+test_an_inviter_invites_and_removes (void)
+{
+  g_autoptr (Grid) grid = start_founded (3);
+
+  grid_join (grid, "elm");
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_await_peer_state (grid, "elm", "oak", "alive");
+  grid_refused (grid, 1, "grid appoint", "elm", "grid", "invite", NULL);
+  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
+  g_autoptr (GridResult) invite = grid_call (grid, "elm", "grid", "invite", "--days", "7", NULL);
+  g_autoptr (InfInvite) parsed = parse (g_strchomp (invite->out));
+  g_assert_cmpint (inf_invite_get_expires_unix_us (parsed), >,
+                   g_get_real_time () + 6 * G_TIME_SPAN_DAY);
+  grid_must (grid, "ash", "grid", "join", invite->out, NULL);
+  grid_await_peer_state (grid, "elm", "ash", "alive");
+  g_autoptr (JsonNode) status = grid_json (grid, "ash", "status", NULL);
+  const char *ash = grid_text (status, "id");
+
+  grid_refused (grid, 1, "chooses the inviters", "elm", "grid", "appoint", ash, NULL);
+  grid_refused (grid, 1, "founder can't be removed", "elm", "grid", "remove", "oak", NULL);
+  grid_must (grid, "oak", "grid", "appoint", ash, NULL);
+  grid_refused (grid, 1, "remove an inviter", "elm", "grid", "remove", ash, NULL);
+  grid_must (grid, "oak", "grid", "dismiss", ash, NULL);
+  grid_must (grid, "elm", "grid", "remove", ash, NULL);
+  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm count ash no more");
+  grid_refused (grid, 1, "another member", "oak", "grid", "appoint", ash, NULL);
+}
+
+/* The founder restarts in between, so all of it comes from the disk. */
+static void
+test_invites_end_with_their_inviter (gconstpointer verb)
+{
+  g_autoptr (Grid) grid = start_founded (3);
+  g_autofree char *founders = grid_invite (grid);
+
+  grid_join (grid, "elm");
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_await_peer_state (grid, "elm", "oak", "alive");
+  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
+  g_autoptr (GridResult) invite = grid_call (grid, "elm", "grid", "invite", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_refused (grid, 3, "needs the founder's node", "elm", "grid", "invite", NULL);
+
+  g_autoptr (JsonNode) inviters = grid_json (grid, "oak", "grid", "inviters", NULL);
+  grid_must (grid, "oak", "grid", verb,
+             json_object_get_string_member (grid_find (inviters, "name", "elm"), "id"), NULL);
+  join_and_be_refused (grid, "ash", g_strchomp (invite->out), "has expired");
+  grid_must (grid, "ash", "grid", "join", founders, NULL);
+}
+
+static void
 add_tests (void)
 {
   g_test_add_func ("/system/join/by-a-file", test_machines_join_by_a_file);
@@ -365,6 +416,11 @@ add_tests (void)
   g_test_add_func ("/system/join/no-certificate", test_nobody_logs_in_without_a_certificate);
   g_test_add_func ("/system/join/two-grids-on-one-lan", test_two_grids_on_one_lan);
   g_test_add_func ("/system/join/removed-member", test_a_removed_member_is_cut_off);
+  g_test_add_func ("/system/join/inviter", test_an_inviter_invites_and_removes);
+  g_test_add_data_func ("/system/join/inviter-dismissed", "dismiss",
+                        test_invites_end_with_their_inviter);
+  g_test_add_data_func ("/system/join/inviter-removed", "remove",
+                        test_invites_end_with_their_inviter);
 }
 
 int

@@ -1,5 +1,6 @@
 #include "widgets/app/inf-invite-window.h"
 
+#include "common/inf-error.h"
 #include "widgets/inf-phrases.h"
 
 #include <glib/gi18n.h>
@@ -68,7 +69,11 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
       g_dbus_error_strip_remote_error (error);
-      gtk_label_set_text (INF_INVITE_WINDOW (user_data)->text, error->message);
+      gtk_label_set_text (INF_INVITE_WINDOW (user_data)->text,
+                          g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
+                              ? _ ("Only the founder of the grid and those it has appointed can "
+                                   "invite. Ask one of them for an invite.")
+                              : error->message);
       return;
     }
   self = user_data;

@@ -304,7 +304,7 @@ show_settings (InfSettingsWindow *self)
   gtk_widget_set_visible (self->forget, identity && inf_keyring_is_there ()
                                             && inf_dbus_identity1_get_sealed (identity));
   gtk_widget_set_sensitive (self->leave, is_member);
-  gtk_widget_set_visible (self->invite, is_member && inf_dbus_node1_get_is_founder (node));
+  gtk_widget_set_visible (self->invite, is_member);
   adw_action_row_set_subtitle (self->grid, is_member ? grid : _ ("no grid"));
   if (identity && inf_dbus_identity1_get_peer_id (identity))
     {
