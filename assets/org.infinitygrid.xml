@@ -112,6 +112,8 @@
     <!-- whether this node founded its grid -->
     <property name="IsFounder" type="b" access="read"/>
     <property name="Port" type="q" access="read"/>
+    <!-- the port in the settings, 0 for any; Port is another when this one was in use -->
+    <property name="WantedPort" type="q" access="read"/>
     <property name="StateDirectory" type="s" access="read"/>
     <!-- what this machine can do: name, whether it can, what was found, why it matters, the command that mends it -->
     <property name="Capabilities" type="a(sbsss)" access="read"/>
@@ -182,6 +184,11 @@
          once); "stop": end them now (answers when nothing runs). -->
     <method name="Disconnect">
       <arg name="how" type="s" direction="in"/>
+    </method>
+    <!-- Has another member dial this node's TCP port; takes up to 6 s. MEMBER: its name, "" if none could be asked. -->
+    <method name="CheckPort">
+      <arg name="member" type="s" direction="out"/>
+      <arg name="is_reached" type="b" direction="out"/>
     </method>
     <method name="ListPeers">
       <arg name="peers" type="aa{sv}" direction="out"/>

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "daemon/session/inf-enrolment-service.h"
+#include "daemon/session/inf-port-check.h"
 #include "discovery/identity/inf-name.h"
 
 #include <string.h>
@@ -298,4 +299,18 @@ GVariant *
 inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+/**
+ * inf_node_check_port_async:
+ * @node: a node that is connected
+ * @callback: calls inf_port_check_finish()
+ * @user_data: for @callback
+ */
+void
+inf_node_check_port_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)
+{
+  InfJobContext *context = inf_session_get_context (node->session);
+
+  inf_port_check_async (context->links, context->gossip, callback, user_data);
 }

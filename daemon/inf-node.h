@@ -110,6 +110,7 @@ void inf_node_send_order_async (InfNode *node, const InfGridOrder *order,
                                 GAsyncReadyCallback callback, gpointer user_data);
 GVariant *inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GError **error);
 
+void inf_node_check_port_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);
 

@@ -1,6 +1,7 @@
 #include "client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
+#include "cli/inf-port-report.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
 
@@ -207,7 +208,10 @@ run_status (char **arguments, GError **error)
   row = g_variant_ref_sink (g_variant_dict_end (&dict));
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
-    print_shortcomings (row);
+    {
+      print_shortcomings (row);
+      inf_port_report_print (inf_client_get_node (client, NULL));
+    }
   return INF_EXIT_SUCCESS;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "config.h"
+#include "daemon/session/inf-port-check.h"
 #include "inf-dbus.h"
 
 #define DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000)
@@ -38,6 +39,7 @@ export_properties (InfNode *node, gpointer user_data)
   inf_dbus_node1_set_grid_id (skeleton, grid_id);
   inf_dbus_node1_set_is_founder (skeleton, membership && inf_membership_is_founder (membership));
   inf_dbus_node1_set_port (skeleton, inf_node_get_port (node));
+  inf_dbus_node1_set_wanted_port (skeleton, inf_node_get_settings (node)->port);
   inf_dbus_node1_set_capabilities (skeleton, inf_view_describe_capabilities (node));
   inf_dbus_node1_set_peers_alive (skeleton, inf_view_count_peers (node));
 }
@@ -183,6 +185,24 @@ handle_list_inviters (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation,
   return TRUE;
 }
 
+static void
+on_port_checked (GObject *source, GAsyncResult *result, gpointer invocation)
+{
+  gboolean is_reached = FALSE;
+  g_autofree char *member = inf_port_check_finish (result, &is_reached);
+
+  g_dbus_method_invocation_return_value (invocation,
+                                         g_variant_new ("(sb)", member ? member : "", is_reached));
+}
+
+static gboolean
+handle_check_port (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
+{
+  if (inf_bus_require_grid (view->node, invocation))
+    inf_node_check_port_async (view->node, on_port_checked, invocation);
+  return TRUE;
+}
+
 static gboolean
 handle_list_peers (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
 {
@@ -309,6 +329,7 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect (skeleton, "handle-remove-member", G_CALLBACK (handle_remove_member), view);
   g_signal_connect (skeleton, "handle-set-inviter", G_CALLBACK (handle_set_inviter), view);
   g_signal_connect (skeleton, "handle-list-inviters", G_CALLBACK (handle_list_inviters), view);
+  g_signal_connect (skeleton, "handle-check-port", G_CALLBACK (handle_check_port), view);
   g_signal_connect (skeleton, "handle-list-peers", G_CALLBACK (handle_list_peers), view);
   g_signal_connect (skeleton, "handle-get-peer", G_CALLBACK (handle_get_peer), view);
   g_signal_connect (skeleton, "handle-add-peer-address", G_CALLBACK (handle_add_peer_address),

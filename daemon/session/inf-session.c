@@ -6,6 +6,7 @@
 #include "daemon/session/inf-enrolment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
 #include "daemon/session/inf-head-publisher.h"
+#include "daemon/session/inf-port-check.h"
 #include "daemon/session/inf-service-stack.h"
 
 #include <string.h>
@@ -263,6 +264,7 @@ start_gossip (gpointer owner, GError **error)
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (gossip, "membership-changed", G_CALLBACK (on_membership_changed), self,
                            0);
+  inf_port_check_serve (get_links (self), gossip);
   return gossip;
 }
 

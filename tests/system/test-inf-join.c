@@ -401,6 +401,27 @@ test_invites_end_with_their_inviter (gconstpointer verb)
   grid_must (grid, "ash", "grid", "join", founders, NULL);
 }
 
+/* As a firewall does, this lets replies in: elm has joined, and gossip works. */
+static void
+test_status_finds_a_closed_port (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+  g_autoptr (GridResult) open = grid_call (grid, "elm", "status", NULL);
+
+  g_assert_null (strstr (open->err, "can't reach"));
+  g_assert_cmpint (
+      lab_fixture_sh (
+          grid->lab, "elm",
+          "PATH=$PATH:/usr/sbin; mkdir /run/firewalld; for tool in iptables ip6tables; do"
+          " $tool -A INPUT -p tcp --syn --dport 7848 -j REJECT --reject-with tcp-reset || exit; "
+          "done",
+          NULL),
+      ==, 0);
+  g_autoptr (GridResult) closed = grid_call (grid, "elm", "status", NULL);
+  g_assert_nonnull (strstr (closed->err, "oak can't reach port 7848"));
+  g_assert_nonnull (strstr (closed->err, "sudo firewall-cmd"));
+}
+
 static void
 add_tests (void)
 {
@@ -416,6 +437,7 @@ add_tests (void)
   g_test_add_func ("/system/join/no-certificate", test_nobody_logs_in_without_a_certificate);
   g_test_add_func ("/system/join/two-grids-on-one-lan", test_two_grids_on_one_lan);
   g_test_add_func ("/system/join/removed-member", test_a_removed_member_is_cut_off);
+  g_test_add_func ("/system/join/closed-port", test_status_finds_a_closed_port);
   g_test_add_func ("/system/join/inviter", test_an_inviter_invites_and_removes);
   g_test_add_data_func ("/system/join/inviter-dismissed", "dismiss",
                         test_invites_end_with_their_inviter);

@@ -1,0 +1,144 @@
+#include "daemon/session/inf-port-check.h"
+
+#include "common/inf-error.h"
+
+/* Whether others reach this node's port. A firewall lets replies in, so gossip and the links that
+ * this node dials look healthy behind it; only a member that dials back can tell.
+ *
+ * That member dials as if to enrol, with a secret that is none. Being denied proves that this
+ * node's key answered: the check can't be used to scan other ports, and it leaves the links between
+ * the two alone. The reply is one byte, 1 for reached. */
+#define METHOD "port.check"
+#define DIAL_TIMEOUT_MS 4000
+#define CALL_TIMEOUT_MS 6000
+#define MAX_DIALS 32
+
+typedef struct
+{
+  InfLinks *links;
+  InfGossip *gossip;
+  guint n_dials;
+} Server;
+
+typedef struct
+{
+  Server *server;
+  InfLinkCall *call;
+} Dial;
+
+static void
+on_dialled_back (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Dial *dial = user_data;
+  g_autoptr (GError) error = NULL;
+
+  g_bytes_unref (inf_links_enrol_finish (INF_LINKS (source), result, &error));
+  guint8 is_reached = g_error_matches (error, INF_ERROR, INF_ERROR_DENIED);
+  g_autoptr (GBytes) reply = g_bytes_new (&is_reached, 1);
+  inf_link_call_return (dial->call, reply);
+  dial->server->n_dials--;
+  g_rc_box_release (dial->server);
+}
+
+static void
+on_check_asked (InfLinkCall *call, gpointer user_data)
+{
+  Server *server = user_data;
+  g_autoptr (InfPeerInfo) peer
+      = inf_gossip_lookup (server->gossip, inf_link_call_get_peer_id (call));
+
+  if (!peer || server->n_dials >= MAX_DIALS)
+    {
+      g_autoptr (GError) error
+          = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "can't dial back now");
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
+  g_autoptr (GBytes) filler = g_bytes_new_static ("-", 1);
+  Dial *dial = g_new (Dial, 1);
+  *dial = (Dial){ g_rc_box_acquire (server), call };
+  server->n_dials++;
+  inf_links_enrol_async (server->links, endpoint, filler, METHOD, filler, DIAL_TIMEOUT_MS, NULL,
+                         on_dialled_back, dial);
+}
+
+/**
+ * inf_port_check_serve:
+ * @links: dials back from now on when a member asks
+ * @gossip: (transfer none): knows where members are; lives until @links is stopped
+ */
+void
+inf_port_check_serve (InfLinks *links, InfGossip *gossip)
+{
+  Server *server = g_rc_box_new (Server);
+
+  *server = (Server){ links, gossip };
+  inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_check_asked, server,
+                        g_rc_box_release);
+}
+
+static void
+on_check_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
+  gsize size = 0;
+  const guint8 *data = reply ? g_bytes_get_data (reply, &size) : NULL;
+
+  g_task_return_int (task, size > 0 ? data[0] : -1);
+}
+
+/**
+ * inf_port_check_async:
+ * @links: this node's
+ * @gossip: this node's; one of the living members is asked, at random
+ * @callback: when it has answered, after six seconds at most
+ * @user_data: for @callback
+ */
+void
+inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback callback,
+                      gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
+  const InfPeerInfo *chosen = NULL;
+  int n_alive = 0;
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      if (!peer->is_self && peer->state == INF_PEER_ALIVE && g_random_int_range (0, ++n_alive) == 0)
+        chosen = peer;
+    }
+  if (!chosen)
+    {
+      g_task_return_int (task, -1);
+      return;
+    }
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (&chosen->id, (const char *const *)chosen->addresses);
+  g_autoptr (GBytes) request = g_bytes_new (NULL, 0);
+  g_task_set_task_data (task, g_strdup (chosen->name), g_free);
+  inf_links_call_async (links, endpoint, METHOD, request, CALL_TIMEOUT_MS, NULL, on_check_answered,
+                        g_steal_pointer (&task));
+}
+
+/**
+ * inf_port_check_finish:
+ * @result: what the callback got
+ * @ret_is_reached: (out): whether the member got through
+ *
+ * Returns: (transfer full) (nullable): the name of the member that tried; %NULL if none did
+ */
+char *
+inf_port_check_finish (GAsyncResult *result, gboolean *ret_is_reached)
+{
+  gssize answer = g_task_propagate_int (G_TASK (result), NULL);
+
+  if (answer < 0)
+    return NULL;
+  *ret_is_reached = answer == 1;
+  return g_strdup (g_task_get_task_data (G_TASK (result)));
+}
