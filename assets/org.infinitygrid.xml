@@ -95,6 +95,7 @@
       load-milli u    load average times 1000             price t         micro-credits per node and second
       hosting b       takes jobs now                      open-mpi s      "4.1.4", "" without
       arch s          "x86_64"                            os s            "Debian GNU/Linux 12"
+      version s       of Infinity there, "0.1.0"; "" if it does not say
       offers as       programs installed for jobs         supernode b     keeps a registry of what others share
       rtt-us x        round trip from here, -1 unknown    loss-permille i probes from here that got no answer, of a
                                                           thousand; -1 unknown

@@ -4,6 +4,9 @@
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
+
+#include <string.h>
 
 static char *graph_format;
 
@@ -38,6 +41,43 @@ print_graph (GVariant *peers)
   return INF_EXIT_SUCCESS;
 }
 
+/* Returns: (transfer full): the text under @key of the peer at @index, or "" */
+static char *
+dup_peer_text (GVariant *peers, gsize index, const char *key)
+{
+  g_autoptr (GVariant) peer = g_variant_get_child_value (peers, index);
+  const char *text = "";
+
+  g_variant_lookup (peer, key, "&s", &text);
+  return inf_text_make_safe (text);
+}
+
+static void
+print_outdated (GVariant *peers)
+{
+  g_autofree char *newest = g_strdup ("");
+  g_autoptr (GString) list = g_string_new (NULL);
+
+  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+    {
+      g_autofree char *version = dup_peer_text (peers, i, "version");
+      if (strverscmp (version, newest) <= 0)
+        continue;
+      g_free (newest);
+      newest = g_steal_pointer (&version);
+    }
+  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+    {
+      g_autofree char *version = dup_peer_text (peers, i, "version");
+      g_autofree char *name = dup_peer_text (peers, i, "name");
+      if (!g_str_equal (version, newest))
+        g_string_append_printf (list, "%s%s (%s)", list->len ? ", " : "", name,
+                                *version ? version : "unknown");
+    }
+  if (list->len)
+    inf_terminal_message ("Not yet updated to %s: %s.", newest, list->str);
+}
+
 static int
 run_peers (char **arguments, GError **error)
 {
@@ -59,6 +99,8 @@ run_peers (char **arguments, GError **error)
   status = inf_list_print (inf_peer_list_columns, "id", peers,
                            "No peers: this node is in no grid yet.", error);
   inf_peer_columns_forget ();
+  if (status == INF_EXIT_SUCCESS && !inf_list_options.is_json && !inf_list_options.is_quiet)
+    print_outdated (peers);
   return status;
 }
 

@@ -85,6 +85,7 @@ inf_view_describe_peer (const InfPeerInfo *info)
   g_variant_dict_insert (&dict, "price", "t", info->price_ucredits);
   g_variant_dict_insert (&dict, "hosting", "b", info->hosting);
   g_variant_dict_insert (&dict, "supernode", "b", info->supernode >= INF_SUPERNODE_ELECTED);
+  g_variant_dict_insert (&dict, "version", "s", info->version);
   g_variant_dict_insert (&dict, "open-mpi", "s", info->open_mpi_version);
   g_variant_dict_insert (&dict, "arch", "s", info->arch);
   g_variant_dict_insert (&dict, "os", "s", info->os);

@@ -99,6 +99,17 @@ test_peers_json (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_peers_behind (Fixture *fixture, gconstpointer data)
+{
+  inf_fake_node_take (&fixture->fake->peers,
+                      g_variant_new_parsed ("[{'name': <'oak'>, 'version': <'0.9.0'>},"
+                                            " {'name': <'elm'>, 'version': <'0.10.0'>},"
+                                            " {'name': <'ash'>, 'version': <''>}]"));
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "peers", NULL);
+  inf_cli_assert_contains (run->err->str, "Not yet updated to 0.10.0: oak (0.9.0), ash (unknown).");
+}
+
+static void
 test_peers_quiet_and_columns (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) quiet = NULL, columns = NULL, both = NULL, unknown = NULL;
@@ -468,6 +479,7 @@ main (int argc, char **argv)
   ADD ("export-and-archive", test_export_and_archive);
   ADD ("credits", test_credits);
   ADD ("history-in-pages", test_history_in_pages);
+  ADD ("peers-behind", test_peers_behind);
   ADD ("members", test_members);
   ADD ("tables-fit-the-terminal", test_tables_fit_the_terminal);
   return g_test_run ();

@@ -6,7 +6,8 @@
 static gboolean
 is_filled (Grid *grid, const char *host)
 {
-  static const char *const texts[] = { "id", "name", "state", "address", "open-mpi", "arch", "os" };
+  static const char *const texts[]
+      = { "id", "name", "state", "address", "open-mpi", "arch", "os", "version" };
   static const char *const numbers[] = { "cores", "memory-bytes", "slots-total", "price" };
   g_autoptr (JsonNode) peers = grid_json (grid, host, "peers", NULL);
 

@@ -97,6 +97,7 @@ typedef struct
  * @observed_address: how others see it where that is none of its own addresses ("ip:port"); empty
  *   otherwise
  * @coordinate: where it is in the network; may be unknown
+ * @version: of its release, "0.1.0" for example; empty if it does not say
  * @protocols: what its release speaks
  * @supernode: whether it keeps a registry for others
  * @cores: processors
@@ -140,6 +141,7 @@ typedef struct
   gint64 away_until_unix_us;
   char *observed_address;
   InfCoordinate coordinate;
+  char version[16];
   InfProtocols protocols;
   InfSupernode supernode;
   guint cores;

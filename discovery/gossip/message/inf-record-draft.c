@@ -1,5 +1,6 @@
 #include "common/inf-protocols.h"
 #include "common/inf-wire.h"
+#include "config.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-record-private.h"
 #include "discovery/identity/inf-signed.h"
@@ -96,6 +97,7 @@ extensions_to_variant (const InfRecordDraft *draft)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(yay)"));
   inf_protocols_to_bytes (inf_protocols_get_own (), protocols);
   add_extension (&builder, INF_RECORD_EXTENSION_PROTOCOLS, protocols, sizeof protocols);
+  add_extension (&builder, INF_RECORD_EXTENSION_VERSION, INF_VERSION, sizeof INF_VERSION - 1);
   if (draft->supernode != INF_SUPERNODE_UNKNOWN)
     {
       guint8 supernode = (guint8)draft->supernode;

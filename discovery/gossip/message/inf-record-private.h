@@ -51,6 +51,7 @@ typedef enum
 #define INF_RECORD_EXTENSION_OBSERVED 3   /* as in inf_address_to_bytes() */
 #define INF_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */
 #define INF_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
+#define INF_RECORD_EXTENSION_VERSION 6    /* of the release: digits and dots */
 
 /* A neighbour: 8 bytes of hint, 3 of microseconds, 1 of loss in steps of 4 permille. All numbers
  * are little-endian. */

@@ -308,6 +308,19 @@ read_protocols (GVariant *body, InfProtocols *ret_protocols)
   inf_protocols_from_bytes (data, size, ret_protocols);
 }
 
+static void
+read_version (GVariant *body, InfPeerInfo *info)
+{
+  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_VERSION);
+  gsize size, length = 0;
+  const guint8 *data = extension_data (value, &size);
+
+  size = MIN (size, sizeof info->version - 1);
+  for (; length < size && (g_ascii_isdigit (data[length]) || data[length] == '.'); length++)
+    info->version[length] = (char)data[length];
+  info->version[length] = '\0';
+}
+
 /* What a later release may say there is none of what this one counts on. */
 static InfSupernode
 read_supernode (GVariant *body)
@@ -464,6 +477,7 @@ inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
   info->observed_address = inf_record_get_observed_address (record, &observed)
                                ? inf_address_to_text (&observed)
                                : g_strdup ("");
+  read_version (body, info);
   read_protocols (body, &info->protocols);
   info->supernode = read_supernode (body);
   g_variant_get_child (body, INF_RECORD_FIELD_MEMORY, "t", &info->memory_bytes);
