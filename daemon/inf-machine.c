@@ -1,20 +1,71 @@
 #include "daemon/inf-machine.h"
 
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+
+/* Returns: the number that is word @index of the file; 0 for "max", -1 or no such file */
+static guint64
+read_limit (const char *dir, const char *name, guint index)
+{
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+  g_autofree char *text = NULL;
+  guint64 limit = 0;
+
+  if (!g_file_get_contents (path, &text, NULL, NULL))
+    return 0;
+  g_auto (GStrv) words = g_strsplit_set (text, " \n", -1);
+  if (index < g_strv_length (words)
+      && g_ascii_string_to_unsigned (words[index], 10, 0, G_MAXUINT64, &limit, NULL))
+    return limit;
+  return 0;
+}
+
+/**
+ * inf_machine_confine:
+ * @machine: a machine
+ * @cgroup_dir: where control groups of either version are mounted
+ *
+ * Lowers cores and memory to the limits of the topmost group there. In a container that is the
+ * container's own; elsewhere it has no limits.
+ */
+void
+inf_machine_confine (InfMachine *machine, const char *cgroup_dir)
+{
+  guint64 memory_bytes = read_limit (cgroup_dir, "memory.max", 0);
+  guint64 quota_us = read_limit (cgroup_dir, "cpu.max", 0);
+  guint64 period_us = read_limit (cgroup_dir, "cpu.max", 1);
+
+  if (!memory_bytes)
+    memory_bytes = read_limit (cgroup_dir, "memory/memory.limit_in_bytes", 0);
+  if (!period_us)
+    {
+      quota_us = read_limit (cgroup_dir, "cpu/cpu.cfs_quota_us", 0);
+      period_us = read_limit (cgroup_dir, "cpu/cpu.cfs_period_us", 0);
+    }
+  if (memory_bytes)
+    machine->memory_bytes = MIN (machine->memory_bytes, memory_bytes);
+  if (quota_us && period_us)
+    machine->cores = (guint)CLAMP (quota_us / period_us, 1, machine->cores);
+}
 
 void
 inf_machine_init (InfMachine *machine)
 {
   g_autofree char *os_name = g_get_os_info (G_OS_INFO_KEY_PRETTY_NAME);
   struct utsname names;
+  cpu_set_t allowed;
 
-  machine->cores = g_get_num_processors ();
+  /* GLib 2.74 also counts processors that this process may not use. */
+  machine->cores = sched_getaffinity (0, sizeof allowed, &allowed) == 0
+                       ? (guint)CPU_COUNT (&allowed)
+                       : g_get_num_processors ();
   machine->memory_bytes = (guint64)sysconf (_SC_PHYS_PAGES) * (guint64)sysconf (_SC_PAGESIZE);
   machine->arch = g_strdup (uname (&names) == 0 ? names.machine : "unknown");
   machine->os = g_strdup (os_name ? os_name : "Linux");
+  inf_machine_confine (machine, "/sys/fs/cgroup");
 }
 
 void

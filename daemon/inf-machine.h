@@ -7,7 +7,7 @@ G_BEGIN_DECLS
 /**
  * InfMachine:
  * @cores: processors this process may run on
- * @memory_bytes: physical memory
+ * @memory_bytes: physical memory, or a container's share of it
  * @arch: "x86_64" for example
  * @os: the distribution's name and version
  *
@@ -22,6 +22,7 @@ typedef struct
 } InfMachine;
 
 void inf_machine_init (InfMachine *machine);
+void inf_machine_confine (InfMachine *machine, const char *cgroup_dir);
 void inf_machine_clear (InfMachine *machine);
 
 guint inf_machine_load_milli (void);

@@ -25,10 +25,40 @@ test_only_installed_programs_are_offered (void)
   g_assert_cmpuint (g_strv_length (none), ==, 0);
 }
 
+static void
+check_limit (const char *name, const char *text, guint cores, guint64 memory_bytes)
+{
+  g_autofree char *path = g_build_filename (g_get_user_cache_dir (), name, NULL);
+  g_autofree char *dir = g_path_get_dirname (path);
+  InfMachine machine = { .cores = 8, .memory_bytes = 4000 };
+
+  g_assert_no_errno (g_mkdir_with_parents (dir, 0700));
+  g_assert_true (g_file_set_contents (path, text, -1, NULL));
+  inf_machine_confine (&machine, g_get_user_cache_dir ());
+  g_assert_cmpuint (machine.cores, ==, cores);
+  g_assert_cmpuint (machine.memory_bytes, ==, memory_bytes);
+}
+
+static void
+test_a_container_has_its_limits (void)
+{
+  check_limit ("cpu/cpu.cfs_period_us", "100000\n", 8, 4000);
+  check_limit ("cpu/cpu.cfs_quota_us", "300000\n", 3, 4000);
+  check_limit ("cpu/cpu.cfs_quota_us", "-1\n", 8, 4000);
+  check_limit ("memory/memory.limit_in_bytes", "2000\n", 8, 2000);
+  check_limit ("memory/memory.limit_in_bytes", "9223372036854771712\n", 8, 4000);
+  check_limit ("cpu.max", "250000 100000\n", 2, 4000);
+  check_limit ("cpu.max", "50000 100000\n", 1, 4000);
+  check_limit ("cpu.max", "max 100000\n", 8, 4000);
+  check_limit ("memory.max", "1000\n", 8, 1000);
+  check_limit ("memory.max", "max\n", 8, 4000);
+}
+
 int
 main (int argc, char **argv)
 {
-  g_test_init (&argc, &argv, NULL);
+  g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
+  g_test_add_func ("/machine/a-container-has-its-limits", test_a_container_has_its_limits);
   g_test_add_func ("/machine/has-cores-memory-and-names",
                    test_a_machine_has_cores_memory_and_names);
   g_test_add_func ("/machine/only-installed-programs-are-offered",
