@@ -1,6 +1,7 @@
 #include "daemon/inf-invite-file.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-name.h"
 
 #include <glib/gstdio.h>
 
@@ -15,6 +16,7 @@ struct _InfInviteFile
   gatomicrefcount ref_count;
   InfNode *node; /* NULL once nobody wants it any more */
   char *path;
+  char *name_path; /* may hold the name to join by */
   guint timer;
 };
 
@@ -26,14 +28,16 @@ unref (InfInviteFile *file)
   if (!g_atomic_ref_count_dec (&file->ref_count))
     return;
   g_free (file->path);
+  g_free (file->name_path);
   g_free (file);
 }
 
+/* A founder that is busy with too many newcomers denies the next as it denies a forger, so that
+ * is tried again until the invite expires. */
 static gboolean
 may_work_later (const GError *error)
 {
   return !g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
-         && !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
          && !g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED)
          && !g_error_matches (error, INF_ERROR, INF_ERROR_EXPIRED)
          && !g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS);
@@ -51,7 +55,10 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   else
     g_message ("the invite in %s: %s", file->path, error->message);
   if (is_member || !may_work_later (error))
-    g_unlink (file->path);
+    {
+      g_unlink (file->path);
+      g_unlink (file->name_path);
+    }
   else if (file->node)
     file->timer = g_timeout_add_seconds (AGAIN_S, try_join, file);
   unref (file);
@@ -61,13 +68,19 @@ static gboolean
 try_join (gpointer user_data)
 {
   InfInviteFile *file = user_data;
-  g_autofree char *token = NULL;
+  g_autofree char *token = NULL, *name = NULL;
 
   file->timer = 0;
   if (!g_file_get_contents (file->path, &token, NULL, NULL))
     return G_SOURCE_REMOVE;
+  if (g_file_get_contents (file->name_path, &name, NULL, NULL)
+      && !inf_name_is_valid (g_strstrip (name)))
+    {
+      g_message ("%s holds no valid name; joining by the host name", file->name_path);
+      g_clear_pointer (&name, g_free);
+    }
   g_atomic_ref_count_inc (&file->ref_count);
-  inf_node_join_async (file->node, token, "", on_joined, file);
+  inf_node_join_async (file->node, token, name ? name : "", on_joined, file);
   return G_SOURCE_REMOVE;
 }
 
@@ -85,6 +98,7 @@ inf_invite_file_new (InfNode *node)
   g_atomic_ref_count_init (&file->ref_count);
   file->node = node;
   file->path = g_build_filename (inf_node_get_state_dir (node), FILE_NAME, NULL);
+  file->name_path = g_strconcat (file->path, "-name", NULL);
   try_join (file);
   return file;
 }
