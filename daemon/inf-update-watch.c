@@ -23,11 +23,11 @@ on_settled (gpointer user_data)
   GStatBuf now;
 
   watch->timer = 0;
-  if (g_stat (watch->path, &now) == 0
-      && (now.st_ino != watch->first.st_ino || now.st_mtime != watch->first.st_mtime))
+  gboolean is_removed = g_stat (watch->path, &now) != 0;
+  if (is_removed || now.st_ino != watch->first.st_ino || now.st_mtime != watch->first.st_mtime)
     {
       g_clear_object (&watch->monitor);
-      watch->updated (watch->user_data);
+      watch->updated (is_removed, watch->user_data);
     }
   return G_SOURCE_REMOVE;
 }
@@ -45,7 +45,7 @@ on_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent 
 /**
  * inf_update_watch_new:
  * @path: a program that runs
- * @updated: called once, some seconds after another file has taken its place
+ * @updated: called once, some seconds after it was removed or another file has taken its place
  * @user_data: for @updated, which may free the watch
  *
  * Returns: (transfer full): a watch

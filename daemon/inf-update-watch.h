@@ -7,11 +7,11 @@ G_BEGIN_DECLS
 /**
  * InfUpdateWatch:
  *
- * Notices that a program was replaced on disk while it runs.
+ * Notices that a program was replaced or removed on disk while it runs.
  */
 typedef struct _InfUpdateWatch InfUpdateWatch;
 
-typedef void (*InfUpdateWatchFunc) (gpointer user_data);
+typedef void (*InfUpdateWatchFunc) (gboolean is_removed, gpointer user_data);
 
 InfUpdateWatch *inf_update_watch_new (const char *path, InfUpdateWatchFunc updated,
                                       gpointer user_data);

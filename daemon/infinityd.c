@@ -32,7 +32,7 @@ typedef struct
   GMainLoop *loop;
   guint n_signals;
   guint renewal_timer;
-  gboolean renews; /* another version takes this one's place */
+  gboolean renews; /* its file was replaced or removed */
 } Program;
 
 static void
@@ -70,18 +70,21 @@ renew_when_idle (gpointer user_data)
 /* Where a passphrase is needed, the owner starts the new version: by itself it would stay locked.
  */
 static void
-on_updated (gpointer user_data)
+on_updated (gboolean is_removed, gpointer user_data)
 {
   Program *program = user_data;
 
-  if (inf_identity_is_sealed (inf_node_get_identity (program->node)))
+  if (!is_removed && inf_identity_is_sealed (inf_node_get_identity (program->node)))
     {
       g_message (
           "Infinity was updated; this version goes on until infinityd is stopped, as the next "
           "one needs the passphrase");
       return;
     }
-  g_message ("Infinity was updated; the new version starts when no job runs here");
+  if (is_removed)
+    g_message ("Infinity was removed; this node ends when no job runs here");
+  else
+    g_message ("Infinity was updated; the new version starts when no job runs here");
   program->renewal_timer = g_timeout_add (RENEWAL_INTERVAL_MS, renew_when_idle, program);
 }
 
@@ -176,7 +179,7 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),
                       g_unix_signal_add (SIGINT, on_signal, &program) };
   g_main_loop_run (loop);
-  *ret_renews = program.renews && program.n_signals == 0;
+  *ret_renews = program.renews && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);
   /* A signal may be the end of the session; only Quit is surely the owner's word. */
   if (program.n_signals == 0 && !program.renews)
     inf_autostart_set_wanted (state_dir, FALSE);
