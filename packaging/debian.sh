@@ -17,7 +17,7 @@ if [ -z "$(git tag --points-at HEAD "v$version")" ] || [ -n "$(git status --porc
   what="Made from commit $(git rev-parse --short HEAD), before the release."
 fi
 
-# Always built at the same place, so that a second time takes less where there is a ccache.
+# A copy, so that debian/ and what the build leaves stay out of the clone.
 source=$out/source
 rm -rf "$source"
 mkdir -p "$source"
@@ -31,9 +31,14 @@ infinity ($version+$ID$VERSION_ID) unstable; urgency=medium
  -- $(sed -n 's/^Maintainer: //p' packaging/debian/control)  $(date --utc --rfc-email --date="@$changed_s")
 CHANGELOG
 
-rm -f "$out"/*.deb
+echo "building the packages, which takes minutes; $out/build.log shows the progress" >&2
+rm -f "$out"/*.{deb,buildinfo,changes}
 [ ! -d /usr/lib/ccache ] || PATH=/usr/lib/ccache:$PATH
-(cd "$source" && DEB_BUILD_OPTIONS="noautodbgsym nocheck" dpkg-buildpackage --build=binary --no-sign) >"$out/build.log" 2>&1 || {
+export CCACHE_BASEDIR=$source CCACHE_NOHASHDIR=1
+# The packages are stripped, so debugging information would only cost time.
+export DEB_CFLAGS_APPEND=-g0
+(cd "$source" && DEB_BUILD_OPTIONS="noautodbgsym nocheck" dpkg-buildpackage --build=binary --no-sign --ignore-builtin-builddeps) \
+  >"$out/build.log" 2>&1 || {
   tail -n 40 "$out/build.log" >&2
   echo "the packages could not be built; $out/build.log has all of it" >&2
   exit 1

@@ -8,3 +8,10 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: 'vm', protocol: 'tap', env: test_env, timeout: 300, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, grid_payload])
+
+# These try what `./dev package --image` has made, and are skipped without it.
+test('package', find_program('test-package.sh'), args: meson.project_build_root() / 'package',
+  suite: 'slow', protocol: 'tap', timeout: 900)
+test('image', find_program('test-image.py'), args: meson.project_build_root(),
+  suite: 'slow', timeout: 600,
+  depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, task_programs])
