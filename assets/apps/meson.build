@@ -54,8 +54,11 @@ app_schemas = gnome.compile_schemas(build_by_default: true, depend_files: app_sc
 
 install_data('org.infinitygrid.Client.xml',
   install_dir: prefix / get_option('datadir') / 'mime' / 'packages')
-gnome.post_install(glib_compile_schemas: true, gtk_update_icon_cache: true,
-  update_desktop_database: true, update_mime_database: true)
+# A machine without a desktop may have GTK's headers, but neither these programs nor their caches.
+gnome.post_install(glib_compile_schemas: true,
+  gtk_update_icon_cache: find_program('gtk4-update-icon-cache', 'gtk-update-icon-cache', required: false).found(),
+  update_desktop_database: find_program('update-desktop-database', required: false).found(),
+  update_mime_database: find_program('update-mime-database', required: false).found())
 
 compile_schemas = find_program('glib-compile-schemas', required: false)
 if compile_schemas.found()
