@@ -529,13 +529,27 @@ serve (gpointer user_data)
   return NULL;
 }
 
+/* libsoup copes with a kernel that lacks IPv6, but not where it is switched off, as in Docker. */
+static gboolean
+listen_on_loopback (SoupServer *soup, guint16 port, SoupServerListenOptions options, GError **error)
+{
+  g_autoptr (GError) local_error = NULL;
+
+  if (soup_server_listen_local (soup, port, options, &local_error))
+    return TRUE;
+  if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
+    return soup_server_listen_local (soup, port, options | SOUP_SERVER_LISTEN_IPV4_ONLY, error);
+  g_propagate_error (error, g_steal_pointer (&local_error));
+  return FALSE;
+}
+
 static gboolean
 listen_at (InfHttpServer *server, const InfHttpPlace *place, guint16 port, GError **error)
 {
   SoupServerListenOptions options = place->certificate ? SOUP_SERVER_LISTEN_HTTPS : 0;
 
   if (!place->address)
-    return soup_server_listen_local (server->soup, port, options, error);
+    return listen_on_loopback (server->soup, port, options, error);
   if (g_str_equal (place->address, "0.0.0.0") || g_str_equal (place->address, "::"))
     return soup_server_listen_all (server->soup, port, options, error);
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string (place->address, port);
