@@ -8,6 +8,7 @@
 
 #include <glib/gstdio.h>
 #include <string.h>
+#include <sys/resource.h>
 
 /* Large objects between nodes in one process, with real links. The first node has the object. */
 
@@ -371,7 +372,13 @@ test_frames_out_of_place_end_a_source (void)
 int
 main (int argc, char **argv)
 {
+  struct rlimit limit;
+
   g_test_init (&argc, &argv, NULL);
+  /* A dozen nodes in one process need more than the usual 1,024 descriptors. */
+  g_assert_no_errno (getrlimit (RLIMIT_NOFILE, &limit));
+  limit.rlim_cur = limit.rlim_max;
+  g_assert_no_errno (setrlimit (RLIMIT_NOFILE, &limit));
   g_test_add_data_func ("/swarm/twelve-take-from-each-other", test_twelve_take_from_each_other,
                         run_case);
   g_test_add_data_func ("/swarm/two-halves-make-a-whole-without-the-origin",
