@@ -4,8 +4,8 @@ import base64
 import contextlib
 import json
 import os
-import re
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -22,9 +22,14 @@ def is_there():
 class Browser:
     def __init__(self):
         self.profile = tempfile.mkdtemp(prefix="infinity-browser-")
-        self.driver = subprocess.Popen(["chromedriver", "--port=0"], stdout=subprocess.PIPE,
-                                       stderr=subprocess.DEVNULL, text=True, env={**os.environ, "HOME": self.profile})
-        port = next(found[1] for line in self.driver.stdout if (found := re.search(r"started successfully on port (\d+)", line)))
+        # Without IPv6, chromedriver does not tell which port it chose. This one stays reserved until it listens there.
+        with socket.socket() as reserved:
+            reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            reserved.bind(("127.0.0.1", 0))
+            port = reserved.getsockname()[1]
+            self.driver = subprocess.Popen(["chromedriver", f"--port={port}"], stdout=subprocess.PIPE,
+                                           stderr=subprocess.DEVNULL, text=True, env={**os.environ, "HOME": self.profile})
+            assert any("started successfully" in line for line in self.driver.stdout)
         self.address = f"http://127.0.0.1:{port}/session"
         arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
                      "--ignore-certificate-errors", f"--user-data-dir={self.profile}/data"]
