@@ -11,6 +11,7 @@ import os
 import pathlib
 import sys
 import threading
+import unittest
 import urllib.parse
 
 import browser
@@ -99,6 +100,8 @@ def row(place, text):
 def test_live(node, window):
     """It shows what happens while it is open, and what others named is never HTML."""
     log_in(node, window)
+    if obstacle := json.loads(node.run("status", "--json"))["obstacle"]:
+        raise unittest.SkipTest(f"no job can run here: {obstacle}")
     window.wait_for("return document.getElementById('state').textContent.startsWith('Ready')")
     window.wait_for(row("files", "big file"))
     job = {"program": "taskadd", "args": ["--generate", "10"], "nodes": 3, "wait-for-hosts": True, "name": "first"}
@@ -228,8 +231,12 @@ def main():
         stack.callback(window.close)
         print(f"1..{len(TESTS)}", flush=True)
         for number, test in enumerate(TESTS, 1):
-            test(node, window)
-            print(f"ok {number} {test.__name__.removeprefix('test_').replace('_', ' ')}", flush=True)
+            remark = ""
+            try:
+                test(node, window)
+            except unittest.SkipTest as reason:
+                remark = f" # SKIP {reason}"
+            print(f"ok {number} {test.__name__.removeprefix('test_').replace('_', ' ')}{remark}", flush=True)
 
 
 if __name__ == "__main__":
