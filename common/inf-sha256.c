@@ -3,7 +3,6 @@
 /* OpenSSL uses the processor's SHA instructions; GLib and libsodium do not. Its EVP hides the state
  * between two blocks, so this takes the older calls, which run the same code. */
 #define OPENSSL_SUPPRESS_DEPRECATED
-#include <openssl/evp.h>
 #include <openssl/sha.h>
 #include <string.h>
 
@@ -115,7 +114,11 @@ inf_sha256_free (InfSha256 *hash)
 void
 inf_sha256_of_data (const void *data, gsize size_bytes, guint8 ret_digest[INF_SHA256_SIZE_BYTES])
 {
-  EVP_Digest (data, size_bytes, ret_digest, NULL, EVP_sha256 (), NULL);
+  SHA256_CTX context;
+
+  SHA256_Init (&context);
+  SHA256_Update (&context, data, size_bytes);
+  SHA256_Final (ret_digest, &context);
 }
 
 char *

@@ -105,7 +105,6 @@ go_on (InfSearcher *self, Searching *searching)
   gint64 now_us = g_get_monotonic_time ();
   gboolean is_multicast;
 
-  g_clear_handle_id (&searching->timer, g_source_remove);
   if (!inf_search_go_on (searching->search, now_us, to, &is_multicast))
     {
       g_hash_table_steal (self->searches, &searching->number);
@@ -113,6 +112,9 @@ go_on (InfSearcher *self, Searching *searching)
       searching_free (searching);
       return;
     }
+  if (searching->timer && !is_multicast && to->len == 0)
+    return; /* it waits on for the others */
+  g_clear_handle_id (&searching->timer, g_source_remove);
   gint64 wait_us = inf_search_get_deadline_us (searching->search) - now_us;
   searching->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_search_timer, searching);
   g_autoptr (GBytes) question = g_bytes_ref (searching->question);
