@@ -22,6 +22,13 @@ inf_job_text_clean (const char *text, gssize size_bytes, gsize max_bytes)
   /* An array that nothing was ever put into has no memory. */
   if (size == 0)
     return g_strdup ("");
+  /* Most is plain, and a job may print millions of lines. */
+  gsize n_plain = 0;
+  while (n_plain < size && g_ascii_isprint (text[n_plain]))
+    n_plain++;
+  if (n_plain == size)
+    return g_strstrip (g_strndup (text, MIN (size, max_bytes)));
+
   g_autofree char *valid = g_utf8_make_valid (text, (gssize)MIN (size, max_bytes));
   GString *line = g_string_new (NULL);
 

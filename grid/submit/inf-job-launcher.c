@@ -12,7 +12,8 @@
 #include <glib/gstdio.h>
 #include <unistd.h>
 
-#define READ_SIZE_BYTES 65536
+/* In one turn of the main loop, which looks at each line. */
+#define READ_SIZE_BYTES 16384
 
 struct _InfJobLauncher
 {
