@@ -114,7 +114,9 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   guint64 size;
 
   memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  if (inf_object_is_chunked (object->size_bytes) && inf_store_move_out (store, &id, path))
+  /* Not programs: none starts while a thread of the swarm still has it open for writing. */
+  if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
+      && inf_store_move_out (store, &id, path))
     {
       if (chmod (path, mode) == 0)
         return inf_copy_advance (copy, object->size_bytes, error);

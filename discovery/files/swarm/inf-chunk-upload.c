@@ -11,6 +11,7 @@
 #include <sys/eventfd.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* A fetcher that is silent or deaf for so long holds the file open no more; it may come again. */
@@ -22,6 +23,7 @@ struct _InfChunkUpload
   InfLinkChannel *channel; /* NULL once it is closed */
   int fd;
   int file_fd;
+  struct stat opened; /* of a whole object */
   int wake_fd;
   gint64 moved_us;
   gboolean has_joined;
@@ -88,6 +90,7 @@ send_list (InfChunkUpload *self)
       g_info ("a peer wants what is not here: %s", error->message);
       return FALSE;
     }
+  fstat (self->file_fd, &self->opened);
   guint data_mib = inf_chunk_count (inf_sparse_count_data (self->file_fd));
   return inf_chunk_socket_write_head (self->fd, INF_CHUNK_LIST, data_mib, g_bytes_get_size (list))
          && inf_chunk_socket_write (self->fd, g_bytes_get_data (list, NULL),
@@ -148,6 +151,17 @@ send_chunk (InfChunkUpload *self, guint index)
     }
 }
 
+/* The open file may be the owner's own, and no longer shared; or have moved into a job's folder. */
+static gboolean
+is_still_the_object (InfChunkUpload *self)
+{
+  struct stat now;
+
+  return inf_store_has (self->spec.store, &self->spec.object.id) && fstat (self->file_fd, &now) == 0
+         && now.st_mtim.tv_sec == self->opened.st_mtim.tv_sec
+         && now.st_mtim.tv_nsec == self->opened.st_mtim.tv_nsec;
+}
+
 static gboolean
 answer_frame (InfChunkUpload *self)
 {
@@ -159,8 +173,7 @@ answer_frame (InfChunkUpload *self)
     return FALSE;
   if (self->spec.ends_with_month && !inf_traffic_check_month (self->spec.traffic, NULL))
     return FALSE;
-  /* the open file may be the owner's own, and no longer shared, or changed */
-  if (self->spec.partial_fd < 0 && !inf_store_has (self->spec.store, &self->spec.object.id))
+  if (self->spec.partial_fd < 0 && !is_still_the_object (self))
     return FALSE;
   if (frame.type == INF_CHUNK_ASK)
     return send_chunk (self, frame.number);
