@@ -1,4 +1,4 @@
-#include "tests/system/fixture/grid-fixture.h"
+#include "tests/system/fixture/grid-checks.h"
 
 #include <string.h>
 
@@ -76,10 +76,42 @@ test_a_job_runs_where_open_mpi_is_the_submitters (void)
   grid_await_no_strangers (grid);
 }
 
+static gboolean
+has_head (Grid *grid, const char *reader, const char *host)
+{
+  g_autoptr (JsonNode) status = grid_json (grid, host, "status", NULL);
+  g_autofree char *key = g_strconcat ("account/", grid_text (status, "id"), NULL);
+  g_autoptr (GridResult) result = grid_call (grid, reader, "get", "--file", "/tmp/head", key, NULL);
+
+  return result->status == 0;
+}
+
+static gboolean
+have_heads_crossed (gpointer grid)
+{
+  return has_head (grid, "ash", "elm") && has_head (grid, "oak", "fir");
+}
+
+/* Jobs, and so payments, stay within a release; what an account has signed is there for all. */
+static void
+test_credits_are_one_grids (void)
+{
+  g_autoptr (Grid) grid = start_mixed ();
+
+  grid_must (grid, "oak", "run", "--host", "elm", "/usr/bin/sleep", "0.1", NULL);
+  grid_must (grid, "ash", "run", "--host", "fir", "/usr/bin/sleep", "0.1", NULL);
+  grid_await_settled (grid);
+  g_assert_cmpint (grid_credits (grid, "fir", "earned"), >, 0);
+  g_assert_cmpint (grid_credits (grid, "fir", "earned"), ==, grid_credits (grid, "ash", "paid"));
+  g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, grid_credits (grid, "oak", "paid"));
+  grid_poll (have_heads_crossed, grid, GRID_TIMEOUT_MS, "each release sees the other's account");
+}
+
 static void
 add_tests (void)
 {
   g_test_add_func ("/debians/files-go-both-ways", test_files_go_both_ways);
+  g_test_add_func ("/debians/credits-are-one-grids", test_credits_are_one_grids);
   g_test_add_func ("/debians/a-job-runs-where-open-mpi-is-the-submitters",
                    test_a_job_runs_where_open_mpi_is_the_submitters);
 }

@@ -3,6 +3,8 @@ refuse_namespaces = executable('refuse-namespaces', 'refuse-namespaces.c',
   dependencies: seccomp_dep)
 test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infinity_exe],
   suite: 'unit', env: test_env, depends: lab_programs)
+test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinity_exe],
+  suite: 'lab', env: test_env, depends: grid_programs)
 
 # A machine boots for it; the first time, its disk has to be made.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),

@@ -64,8 +64,20 @@ outlives_login() {
   pgrep --uid guest infinityd >/dev/null
 }
 
-# Of all that ran so far, only a job's scope can have made that slice.
-is_idle_weight() { [ "$(systemctl --user show --property CPUWeight --value infinity.slice)" = idle ]; }
+# The machine has one processor. While a program of the owner's gets 2 s of it, a job that computes gets 5 % at most.
+yields_to_owner() {
+  local job rank before taken
+  ticks() { awk '{print $14 + $15}' "/proc/$rank/stat"; }
+  job=$(infinity submit /usr/bin/md5sum /dev/zero 2>/dev/null) && wait_for 60 pgrep -x md5sum || return 1
+  rank=$(pgrep -x md5sum)
+  systemd-run --quiet --user --unit owner sha1sum /dev/zero && wait_for 30 pgrep -x sha1sum || return 1
+  before=$(ticks)
+  has_computed() { [ "$(ps -o cputimes= -C sha1sum)" -ge 2 ]; }
+  wait_for 60 has_computed || return 1
+  taken=$(($(ticks) - before))
+  echo "# the job took $taken ticks beside the owner's 200"
+  systemctl --user stop owner && infinity job cancel "$job" >/dev/null 2>&1 && [ "$taken" -le 10 ]
+}
 
 echo 1..6
 install_unit
@@ -73,5 +85,5 @@ check "the user's service starts" starts
 check "it is started again after a crash" comes_back
 check "it has control groups for its jobs" has_control_groups
 check "the kernel holds a job to its memory" is_held_to_memory
-check "a job gets the processor when nobody else wants it" is_idle_weight
+check "a job gets the processor when nobody else wants it" yields_to_owner
 check "it goes on when its user has logged out" outlives_login
