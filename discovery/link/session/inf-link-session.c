@@ -413,14 +413,10 @@ free_ssh (InfLinkSession *session)
       ssh_event_free (session->event);
       session->event = NULL;
     }
-  if (session->ssh)
-    {
-      ssh_disconnect (session->ssh);
-      ssh_free (session->ssh);
-      session->ssh = NULL;
-    }
-  /* libssh leaves a connection open that it has not made. As long as somebody has the session, the
-   * peer would take it for alive. */
+  /* No ssh_disconnect(): it forgets a connection that it has not made, without closing it. */
+  g_clear_pointer (&session->ssh, ssh_free);
+  /* The guard keeps the connection open. As long as somebody has the session, the peer would take
+   * it for alive. */
   g_mutex_lock (&session->lock);
   if (session->guard_fd >= 0)
     shutdown (session->guard_fd, SHUT_RDWR);

@@ -416,6 +416,42 @@ test_stop_during_handshake (void)
   close (raw);
 }
 
+static guint
+count_descriptors (void)
+{
+  g_autoptr (GDir) dir = g_dir_open ("/proc/self/fd", 0, NULL);
+  guint n = 0;
+
+  while (g_dir_read_name (dir))
+    n++;
+  return n;
+}
+
+static void
+link_and_part (Node *client, Node *server)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply = call (client, server, "echo", "hello", TIMEOUT_MS, &error);
+
+  g_assert_no_error (error);
+  inf_links_disconnect (client->links, inf_keypair_get_peer_id (server->keypair));
+  wait_until (client->n_down == client->n_up && server->n_down == server->n_up);
+  settle_main_context ();
+}
+
+static void
+test_ended_links_leave_no_descriptors (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = new_server ();
+
+  link_and_part (client, server);
+  guint n_before = count_descriptors ();
+  for (guint i = g_test_slow () ? 3000 : 20; i > 0; i--)
+    link_and_part (client, server);
+  g_assert_cmpuint (count_descriptors (), <=, n_before);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -435,5 +471,7 @@ main (int argc, char **argv)
                    test_unproven_connections_are_limited);
   g_test_add_func ("/links/handshake/garbage-is-survived", test_garbage_is_survived);
   g_test_add_func ("/links/handshake/stop-during-handshake", test_stop_during_handshake);
+  g_test_add_func ("/links/handshake/ended-links-leave-no-descriptors",
+                   test_ended_links_leave_no_descriptors);
   return g_test_run ();
 }
