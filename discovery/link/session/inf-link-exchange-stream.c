@@ -374,7 +374,9 @@ inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange)
       return;
     }
   g_autoptr (InfLinkExchange) held = inf_link_exchange_ref (exchange);
+  /* Nobody waits for this CLOSE: it goes with the next call, or the next ping. */
   inf_link_mux_close (session->mux, held->end.stream);
+  session->deferred_bytes += INF_LINK_FRAME_HEADER_BYTES;
   let_go (session, held);
   post (session, tell_finished, held, bytes, NULL);
 }

@@ -235,6 +235,7 @@ take_output (InfLinkSession *session, gsize room)
   memcpy (session->chunk + session->chunk_bytes, output->data, n);
   session->chunk_bytes += n;
   g_byte_array_remove_range (output, 0, n);
+  session->deferred_bytes = 0;
 }
 
 static gsize
@@ -249,13 +250,14 @@ fill_from (InfLinkSession *session, InfLinkEnd *end, gsize room)
   return inf_link_port_fill (session, (InfLinkPort *)end, buffer, room);
 }
 
-/* Control frames that a sender causes (an end, a close) follow its data in the next chunk: the
- * header's place in the chunk is fixed before. */
+/* The control frames that a sender causes (an end, a close) follow its data at once: a short call
+ * is one packet, and calls that wait together share one. */
 static void
-take_data (InfLinkSession *session, gsize room)
+gather_chunk (InfLinkSession *session, gsize room)
 {
   const gsize least = INF_LINK_FRAME_HEADER_BYTES + MIN (room / 4, 1024);
 
+  take_output (session, room);
   while (inf_link_mux_get_output (session->mux)->len == 0 && session->senders.length > 0
          && room - session->chunk_bytes > least)
     {
@@ -266,6 +268,7 @@ take_data (InfLinkSession *session, gsize room)
       if (n > 0)
         inf_link_session_schedule (session, end);
       unref_end (end);
+      take_output (session, room);
     }
 }
 
@@ -273,7 +276,7 @@ static gboolean
 has_more (InfLinkSession *session)
 {
   return session->chunk_bytes > 0 || session->senders.length > 0
-         || inf_link_mux_get_output (session->mux)->len > 0;
+         || inf_link_mux_get_output (session->mux)->len > session->deferred_bytes;
 }
 
 /* Returns whether something was sent. */
@@ -285,10 +288,7 @@ send_chunk (InfLinkSession *session)
   if (room <= INF_LINK_FRAME_HEADER_BYTES)
     return FALSE;
   if (session->chunk_bytes == 0)
-    {
-      take_output (session, room);
-      take_data (session, room);
-    }
+    gather_chunk (session, room);
   gsize size = MIN (session->chunk_bytes, room);
   if (size == 0)
     return FALSE;

@@ -81,6 +81,7 @@ struct _InfLinkSession
   GByteArray *arrived; /* decrypted, and not yet given to the mux */
   guint8 *chunk;
   gsize chunk_bytes;
+  gsize deferred_bytes; /* of the mux's output: not worth a packet of their own */
   GQueue senders;
   GQueue waiting_exchanges;
   GQueue ports;        /* every port with descriptors, or waiting for them */
