@@ -67,7 +67,10 @@ on_linked (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_links_connect_finish (INF_LINKS (source), result, &error))
-    g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
+    {
+      g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
+      g_message ("%s", error->message);
+    }
   check_answered (dialling->check, error);
 }
 
