@@ -23,6 +23,7 @@
 
 #define WIRE_PATH "/job/wire"
 #define CHUNK_SIZE_BYTES 65536
+#define MAX_UNCONFIRMED 16
 #define MAX_SOCKETS 16
 #define MAX_DESCRIPTORS 256
 /* In case that Open MPI has made a socket that is not known yet */
@@ -42,6 +43,7 @@ typedef struct
 
   char out[CHUNK_SIZE_BYTES]; /* to the other rank */
   MPI_Request sending;
+  unsigned n_sent;
   char in[CHUNK_SIZE_BYTES]; /* from it */
   MPI_Request receiving;
   size_t n_in; /* bytes of `in` to be written to the wire */
@@ -89,8 +91,9 @@ find_sockets (Rank *rank)
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
 
-/* Only one message at a time is on its way: what comes meanwhile waits in the socket, and who sends
- * there notices. Synchronous, as Open MPI would keep any number of small ones at the receiver. */
+/* Only one message at a time is being sent: what comes meanwhile waits in the socket, and who sends
+ * there notices. Now and then one is synchronous, as Open MPI would keep any number of small ones
+ * at the receiver. */
 static void
 read_wire (Rank *rank)
 {
@@ -98,7 +101,10 @@ read_wire (Rank *rank)
 
   if (size < 0 && errno == EINTR)
     return;
-  if (size > 0)
+  if (size > 0 && ++rank->n_sent % MAX_UNCONFIRMED != 0)
+    MPI_Isend (rank->out, (int)size, MPI_BYTE, rank->other, TAG_DATA, MPI_COMM_WORLD,
+               &rank->sending);
+  else if (size > 0)
     MPI_Issend (rank->out, (int)size, MPI_BYTE, rank->other, TAG_DATA, MPI_COMM_WORLD,
                 &rank->sending);
   else
