@@ -820,7 +820,7 @@
     control characters and what swaps the order of letters, which whoever shows it has to escape.
 
     An event is an a{sv} with its kind under `event` s. Of a message:
-      said              to all in the room               told              to one alone: `whom` s when this node told it
+      said              to all in the room               told              to one alone: `whom` s and `way` s when this node told it
       muted, unmuted, removed, readmitted                by the room's founder: `whom` s is a short id, the text a reason
       id s, name s      whose it is; `name` is missing in one's own that was told
       own b             written on this node             text s

@@ -521,7 +521,8 @@ start_chat (gpointer owner, GError **error)
 {
   InfSession *self = owner;
   g_autoptr (GError) reason = NULL;
-  InfChat *chat = inf_chat_new (inf_session_get_context (self), self->parts.membership, &reason);
+  InfChat *chat = inf_chat_new (inf_session_get_context (self), self->parts.membership,
+                                inf_session_get_table (self), &reason);
 
   if (!chat)
     g_warning ("no chat: %s", reason->message);

@@ -344,7 +344,7 @@ check (InfJobContext *context, const InfPeerId *server, GError **error)
  * inf_chat_pair_new:
  * @context: what the node works with
  * @server: who serves the room
- * @charter: the room
+ * @room_id: the room; zeros for direct messages to @server
  * @func: called with the stream, and at the end: then the pair is to be freed
  * @user_data: for @func
  * @error: #INF_ERROR_UNSUPPORTED when the two nodes can't do it
@@ -352,8 +352,9 @@ check (InfJobContext *context, const InfPeerId *server, GError **error)
  * Returns: (transfer full) (nullable): a pair that is being started
  */
 InfChatPair *
-inf_chat_pair_new (InfJobContext *context, const InfPeerId *server, const InfChatCharter *charter,
-                   InfChatPairFunc func, gpointer user_data, GError **error)
+inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
+                   const guint8 room_id[INF_CHAT_ROOM_ID_SIZE_BYTES], InfChatPairFunc func,
+                   gpointer user_data, GError **error)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (context->keypair);
   g_autoptr (GPtrArray) participants = NULL;
@@ -375,7 +376,7 @@ inf_chat_pair_new (InfJobContext *context, const InfPeerId *server, const InfCha
     return NULL;
 
   g_autoptr (GBytes) request = inf_chat_pair_message_encode (INF_CHAT_KIND_PAIR, pair->job_id,
-                                                             charter->id, sizeof charter->id);
+                                                             room_id, INF_CHAT_ROOM_ID_SIZE_BYTES);
   pair->n_pending = 3;
   inf_links_call_async (context->links, pair->server, INF_METHOD_CHAT_PAIR, request, ASK_TIMEOUT_MS,
                         NULL, on_asked, g_rc_box_acquire (pair));

@@ -20,8 +20,8 @@ typedef struct _InfChatPair InfChatPair;
 typedef void (*InfChatPairFunc) (int fd, gpointer user_data);
 
 InfChatPair *inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
-                                const InfChatCharter *charter, InfChatPairFunc func,
-                                gpointer user_data, GError **error);
+                                const guint8 room_id[INF_CHAT_ROOM_ID_SIZE_BYTES],
+                                InfChatPairFunc func, gpointer user_data, GError **error);
 void inf_chat_pair_free (InfChatPair *pair);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatPair, inf_chat_pair_free)

@@ -14,6 +14,11 @@
 #define MAX_ASKED_AT_ONCE 32
 /* Once the room is found, others have so long to say that they serve it too. */
 #define GRACE_MS 200
+/* The writer of such a key serves the room, or did so last. */
+#define KEY_PREFIX "service/chat/"
+#define KEY_TTL_S (365 * 24 * 3600)
+/* The table and the node that it names have so long before everybody is asked. */
+#define HEAD_START_MS 1000
 
 static void
 seen_free (gpointer data)
@@ -182,7 +187,7 @@ inf_chat_places_decode (GBytes *bytes, const InfGridId *grid, GError **error)
   return g_steal_pointer (&places);
 }
 
-/* Asking all members that are there */
+/* Finding rooms: at the node that the table names, else at all members that are there */
 
 typedef struct
 {
@@ -195,6 +200,7 @@ typedef struct
   guint n_asked;
   guint n_silent; /* who gave no answer that can be read */
   guint timer;
+  guint head_start; /* a timer; 0 once everybody is asked */
   gboolean is_over;
 } Search;
 
@@ -227,6 +233,7 @@ finish (GTask *task)
     return;
   search->is_over = TRUE;
   g_clear_handle_id (&search->timer, g_source_remove);
+  g_clear_handle_id (&search->head_start, g_source_remove);
   g_task_return_pointer (task, g_steal_pointer (&search->places),
                          (GDestroyNotify)g_ptr_array_unref);
   g_cancellable_cancel (search->cancellable);
@@ -243,6 +250,26 @@ on_grace_over (gpointer user_data)
 }
 
 static void ask_next (GTask *task);
+
+static gboolean
+is_there (const InfPeerInfo *info)
+{
+  return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
+}
+
+static gboolean
+ask_everybody (gpointer user_data)
+{
+  Search *search = g_task_get_task_data (user_data);
+  g_autoptr (GPtrArray) peers = inf_gossip_list (search->context->gossip);
+
+  g_clear_handle_id (&search->head_start, g_source_remove);
+  for (guint i = 0; i < peers->len; i++)
+    if (is_there (peers->pdata[i]))
+      g_ptr_array_add (search->waiting, inf_peer_info_ref (peers->pdata[i]));
+  ask_next (user_data);
+  return G_SOURCE_REMOVE;
+}
 
 static void
 take_places (Search *search, Question *question, GPtrArray *places)
@@ -301,26 +328,63 @@ ask_next (GTask *task)
       inf_links_call_async (search->context->links, question->server, INF_METHOD_CHAT_ROOMS, NULL,
                             ASK_TIMEOUT_MS, search->cancellable, on_answered, question);
     }
-  if (search->n_asked == 0)
+  if (search->n_asked > 0)
+    return;
+  if (search->head_start && !inf_chat_places_choose (search->places, search->name))
+    ask_everybody (task);
+  else
     finish (task);
+}
+
+static void
+on_table_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  Search *search = g_task_get_task_data (task);
+  g_auto (InfDhtEntry) entry = { 0 };
+  g_autoptr (InfPeerInfo) server = NULL;
+
+  if (inf_dht_finish (result, &entry, NULL) && entry.item.value)
+    server = inf_gossip_lookup (search->context->gossip, &entry.item.writer);
+  if (!search->head_start)
+    return;
+  if (server && is_there (server))
+    g_ptr_array_add (search->waiting, g_steal_pointer (&server));
+  ask_next (task);
+}
+
+/**
+ * inf_chat_announce:
+ * @table: the grid's table
+ * @name: a room that this node serves
+ *
+ * Says so in the table, if that can be written; the room is found without it too.
+ */
+void
+inf_chat_announce (InfDht *table, const char *name)
+{
+  g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
+  g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
+
+  inf_dht_put_async (table, key, nothing, KEY_TTL_S, NULL, NULL, NULL, NULL);
 }
 
 /**
  * inf_chat_find_async:
  * @context: what nodes work with
+ * @table: (nullable): with a @name, where to look first
  * @grid: its grid
  * @name: (nullable): a room's name: the search ends soon after it was found; %NULL for all rooms
  * @callback: when it is over, after some seconds at most
  * @user_data: for @callback
  *
- * Asks every member that is there, this node too.
+ * Unless @table leads to the room, asks every member that is there, this node too.
  */
 void
-inf_chat_find_async (InfJobContext *context, const InfGridId *grid, const char *name,
+inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *grid, const char *name,
                      GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  g_autoptr (GPtrArray) peers = inf_gossip_list (context->gossip);
   Search *search = g_new0 (Search, 1);
 
   search->context = inf_job_context_ref (context);
@@ -329,14 +393,17 @@ inf_chat_find_async (InfJobContext *context, const InfGridId *grid, const char *
   search->waiting = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_peer_info_unref);
   search->places = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_place_free);
   search->cancellable = g_cancellable_new ();
-  for (guint i = 0; i < peers->len; i++)
-    {
-      InfPeerInfo *info = peers->pdata[i];
-      if (info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT)
-        g_ptr_array_add (search->waiting, inf_peer_info_ref (info));
-    }
   g_task_set_task_data (task, search, search_free);
-  ask_next (task);
+  if (!table)
+    {
+      ask_everybody (task);
+      return;
+    }
+  g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
+  search->head_start = g_timeout_add_full (G_PRIORITY_DEFAULT, HEAD_START_MS, ask_everybody,
+                                           g_object_ref (task), g_object_unref);
+  inf_dht_get_async (table, key, FALSE, search->cancellable, on_table_answered,
+                     g_object_ref (task));
 }
 
 /**

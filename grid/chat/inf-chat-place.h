@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/link/inf-endpoint.h"
+#include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat-charter.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/inf-job-context.h"
@@ -50,8 +51,9 @@ InfChatPlace *inf_chat_places_choose (GPtrArray *places, const char *name);
 GBytes *inf_chat_places_encode (GPtrArray *places);
 GPtrArray *inf_chat_places_decode (GBytes *bytes, const InfGridId *grid, GError **error);
 
-void inf_chat_find_async (InfJobContext *context, const InfGridId *grid, const char *name,
-                          GAsyncReadyCallback callback, gpointer user_data);
+void inf_chat_announce (InfDht *table, const char *name);
+void inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *grid,
+                          const char *name, GAsyncReadyCallback callback, gpointer user_data);
 GPtrArray *inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_sure);
 
 InfChatSeen *inf_chat_seen_new (const char *name, InfChatWay way, gint64 since_unix_us);

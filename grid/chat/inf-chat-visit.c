@@ -254,7 +254,7 @@ end_visit (InfChatVisit *self)
                 g_variant_new ("(ss)", inf_error_code_name (INF_ERROR_CANCELLED), "left"));
   g_clear_pointer (&self->line, line_free);
   drop_pair (self);
-  inf_chat_remove_listener (self->chat, self);
+  inf_chat_direct_remove_listener (inf_chat_get_direct (self->chat), self);
   g_clear_pointer (&self->chat, inf_chat_unref);
 }
 
@@ -817,7 +817,7 @@ start_pair (gpointer user_data)
   if (self->pair || !self->line || !self->line->is_in)
     return G_SOURCE_REMOVE;
   self->pair = inf_chat_pair_new (inf_chat_get_context (self->chat),
-                                  inf_endpoint_get_peer_id (self->line->server), self->charter,
+                                  inf_endpoint_get_peer_id (self->line->server), self->charter->id,
                                   on_pair, self, &error);
   self->n_pairs++;
   if (!self->pair)
@@ -909,9 +909,11 @@ look_for_room (InfChatVisit *self)
   const char *name = self->charter ? self->charter->name
                      : self->name  ? self->name
                                    : INF_CHAT_DEFAULT_ROOM;
+  /* Of a room that was lost, the table names the server that is gone. */
+  InfDht *table = self->charter ? NULL : inf_chat_get_table (self->chat);
 
-  inf_chat_find_async (inf_chat_get_context (self->chat), inf_grid_get_id (get_grid (self)), name,
-                       on_found, g_object_ref (self));
+  inf_chat_find_async (inf_chat_get_context (self->chat), table, inf_grid_get_id (get_grid (self)),
+                       name, on_found, g_object_ref (self));
 }
 
 /* What others tell this node alone */
@@ -953,7 +955,7 @@ inf_chat_visit_new (InfChat *chat, const char *room)
 
   self->chat = inf_chat_ref (chat);
   self->name = g_strdup (room);
-  inf_chat_add_listener (chat, on_told, self);
+  inf_chat_direct_add_listener (inf_chat_get_direct (chat), on_told, self);
   look_for_room (self);
   return self;
 }
@@ -988,16 +990,18 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree char *name = telling->name;
   g_autoptr (GError) error = NULL;
   g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
+  InfChatWay way;
 
   if (!self->chat)
     return;
-  if (!inf_chat_tell_finish (self->chat, result, &error))
+  if (!inf_chat_direct_send_finish (result, &way, &error))
     {
       emit_refusal (self, message, error->message);
       return;
     }
   describe_message (&event, message, own_id (self));
   g_variant_dict_insert (&event, "whom", "s", name);
+  g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (way));
   g_variant_dict_insert (&event, "time-unix", "x", g_get_real_time ());
   emit (self, &event);
 }
@@ -1008,7 +1012,7 @@ send_privately (InfChatVisit *self, InfChatMessage *message, const char *name)
   Telling *telling = g_new (Telling, 1);
 
   *telling = (Telling){ g_object_ref (self), message, g_strdup (name) };
-  inf_chat_tell_async (self->chat, message, on_delivered, telling);
+  inf_chat_direct_send_async (inf_chat_get_direct (self->chat), message, on_delivered, telling);
 }
 
 /**

@@ -1,14 +1,12 @@
 #include "grid/chat/inf-chat.h"
 
 #include "grid/chat/inf-chat-guest-pairs.h"
-#include "grid/chat/inf-chat-pace.h"
 #include "grid/chat/inf-chat-server.h"
 
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define TELL_TIMEOUT_MS 10000
 #define COMPARE_TIMEOUT_MS 15000
 
 struct _InfChat
@@ -19,15 +17,9 @@ struct _InfChat
   InfChatStore *store; /* NULL once stopped */
   GPtrArray *servers;  /* of InfChatServer */
   InfChatGuestPairs *pairs;
-  GPtrArray *listeners; /* of Listener */
-  GHashTable *paces;    /* InfPeerId → InfChatPace: of those who told this node something */
+  InfChatDirect *direct;
+  InfDht *table; /* not owned; NULL once stopped */
 };
-
-typedef struct
-{
-  InfChatToldFunc func;
-  gpointer user_data;
-} Listener;
 
 static InfChatServer *
 find_by_id (InfChat *chat, const guint8 *id)
@@ -82,9 +74,13 @@ compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
         {
           const InfChatPlace *place = own->pdata[k];
           InfChatServer *server = find_by_id (chat, place->charter->id);
-          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes)
-              || !inf_chat_place_is_better (their, place))
+          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes))
             continue;
+          if (!inf_chat_place_is_better (their, place))
+            {
+              inf_chat_announce (chat->table, place->charter->name);
+              continue;
+            }
           g_message ("another node goes on with the chat room %s", place->charter->name);
           inf_chat_store_put_room (chat->store, place->charter, FALSE);
           g_ptr_array_remove_fast (chat->servers, server);
@@ -171,72 +167,16 @@ on_guest (InfLinkIncoming *incoming, gpointer user_data)
 static gboolean
 on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_data)
 {
-  InfChatServer *server = find_by_id (user_data, room);
+  InfChat *chat = user_data;
+  InfChatServer *server = find_by_id (chat, room);
 
+  if (inf_chat_direct_admit (chat->direct, room, guest, fd))
+    return TRUE;
   if (server && fd >= 0)
     inf_chat_server_admit (server, fd, guest, INF_CHAT_BY_MPI);
   else if (fd >= 0)
     close (fd);
   return server != NULL;
-}
-
-static gboolean
-is_slow_enough (InfChat *chat, const InfChatMessage *message)
-{
-  gint64 now_unix_us = g_get_real_time ();
-  InfChatPace *pace = g_hash_table_lookup (chat->paces, &message->author_id);
-
-  if (!pace)
-    {
-      pace = g_new (InfChatPace, 1);
-      inf_chat_pace_init (pace, now_unix_us);
-      g_hash_table_insert (chat->paces, inf_peer_id_copy (&message->author_id), pace);
-    }
-  return inf_chat_pace_take (pace, strlen (message->text), now_unix_us);
-}
-
-static gboolean
-take_told (InfChat *chat, const InfPeerId *peer, GBytes *bytes, GError **error)
-{
-  const InfPeerId *own = inf_keypair_get_peer_id (chat->context->keypair);
-  g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, error);
-  gboolean is_taken = FALSE;
-
-  if (!message)
-    return FALSE;
-  if (message->verb != INF_CHAT_TOLD || !inf_peer_id_equal (&message->author_id, peer)
-      || !inf_peer_id_equal (&message->subject, own))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
-      return FALSE;
-    }
-  if (!is_slow_enough (chat, message))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "you are too fast; wait a moment");
-      return FALSE;
-    }
-  if (!inf_chat_message_verify (message, error))
-    return FALSE;
-  for (guint i = 0; i < chat->listeners->len; i++)
-    {
-      const Listener *listener = chat->listeners->pdata[i];
-      is_taken |= listener->func (message, listener->user_data);
-    }
-  if (!is_taken)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "they are in no room with you");
-  return is_taken;
-}
-
-static void
-on_told (InfLinkCall *call, gpointer user_data)
-{
-  g_autoptr (GError) error = NULL;
-
-  if (take_told (user_data, inf_link_call_get_peer_id (call), inf_link_call_get_request (call),
-                 &error))
-    inf_link_call_return (call, NULL);
-  else
-    inf_link_call_return_error (call, error);
 }
 
 /* The rooms here */
@@ -261,6 +201,7 @@ on_history (GObject *source, GAsyncResult *result, gpointer user_data)
     g_ptr_array_add (chat->servers,
                      inf_chat_server_new (charter, chat->membership, chat->store, history));
   inf_chat_store_put_room (chat->store, charter, TRUE);
+  inf_chat_announce (chat->table, charter->name);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -352,8 +293,9 @@ inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callba
   GTask *task = task_new (chat, callback, user_data);
 
   g_object_set_data_full (G_OBJECT (task), "name", g_strdup (name), g_free);
-  inf_chat_find_async (chat->context, inf_grid_get_id (inf_membership_get_grid (chat->membership)),
-                       name, on_searched, task);
+  inf_chat_find_async (chat->context, NULL,
+                       inf_grid_get_id (inf_membership_get_grid (chat->membership)), name,
+                       on_searched, task);
 }
 
 /**
@@ -394,73 +336,6 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
   return TRUE;
 }
 
-/* One to one */
-
-void
-inf_chat_add_listener (InfChat *chat, InfChatToldFunc func, gpointer user_data)
-{
-  Listener *listener = g_new (Listener, 1);
-
-  *listener = (Listener){ func, user_data };
-  g_ptr_array_add (chat->listeners, listener);
-}
-
-void
-inf_chat_remove_listener (InfChat *chat, gpointer user_data)
-{
-  for (guint i = 0; i < chat->listeners->len; i++)
-    if (((Listener *)chat->listeners->pdata[i])->user_data == user_data)
-      {
-        g_ptr_array_remove_index (chat->listeners, i);
-        return;
-      }
-}
-
-static void
-on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  GError *error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-
-  if (reply)
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
-/**
- * inf_chat_tell_async:
- * @chat: a chat
- * @message: of %INF_CHAT_TOLD: goes straight to its subject's node
- * @callback: when it is there
- * @user_data: for @callback
- */
-void
-inf_chat_tell_async (InfChat *chat, const InfChatMessage *message, GAsyncReadyCallback callback,
-                     gpointer user_data)
-{
-  g_autoptr (GTask) task = task_new (chat, callback, user_data);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, &message->subject);
-
-  if (!info)
-    {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE,
-                               "their node can't be reached");
-      return;
-    }
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
-  inf_links_call_async (chat->context->links, endpoint, INF_METHOD_CHAT_TELL, message->bytes,
-                        TELL_TIMEOUT_MS, NULL, on_delivered, g_steal_pointer (&task));
-}
-
-gboolean
-inf_chat_tell_finish (InfChat *chat, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}
-
 /* Its life */
 
 static void
@@ -476,12 +351,13 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_chat_new:
  * @context: what the node works with
  * @membership: its grid
+ * @table: (transfer none): the grid's table, which outlasts inf_chat_stop()
  * @error: when the history can't be opened
  *
  * Returns: (transfer full) (nullable): a chat that serves the rooms that this node had open before
  */
 InfChat *
-inf_chat_new (InfJobContext *context, InfMembership *membership, GError **error)
+inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, GError **error)
 {
   g_autofree char *path = g_build_filename (context->state_dir, "chat.db", NULL);
   InfChatStore *store = inf_chat_store_open (path, inf_membership_get_grid (membership), error);
@@ -494,12 +370,10 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, GError **error)
   chat->membership = inf_membership_ref (membership);
   chat->store = store;
   chat->servers = g_ptr_array_new ();
-  chat->listeners = g_ptr_array_new_with_free_func (g_free);
-  chat->paces = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  chat->table = table;
+  chat->direct = inf_chat_direct_new (context);
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_links_add_method (context->links, INF_METHOD_CHAT_ROOMS, INF_LINK_METHOD_MEMBERS, on_rooms,
-                        chat, NULL);
-  inf_links_add_method (context->links, INF_METHOD_CHAT_TELL, INF_LINK_METHOD_MEMBERS, on_told,
                         chat, NULL);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
   g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), chat);
@@ -523,8 +397,6 @@ inf_chat_unref (InfChat *chat)
   if (!chat || !g_atomic_ref_count_dec (&chat->ref_count))
     return;
   g_ptr_array_unref (chat->servers);
-  g_ptr_array_unref (chat->listeners);
-  g_hash_table_unref (chat->paces);
   inf_membership_unref (chat->membership);
   inf_job_context_unref (chat->context);
   g_free (chat);
@@ -540,12 +412,10 @@ void
 inf_chat_stop (InfChat *chat)
 {
   g_signal_handlers_disconnect_by_data (chat->context->gossip, chat);
-  while (chat->listeners->len > 0)
-    {
-      Listener listener = *(Listener *)chat->listeners->pdata[0];
-      g_ptr_array_remove_index (chat->listeners, 0);
-      listener.func (NULL, listener.user_data);
-    }
+  /* Visits end within this, and still ask for it. */
+  inf_chat_direct_free (chat->direct);
+  chat->direct = NULL;
+  chat->table = NULL;
   while (chat->servers->len > 0)
     inf_chat_server_close (g_ptr_array_steal_index_fast (chat->servers, 0), INF_ERROR_UNREACHABLE,
                            "the room's node left the grid");
@@ -570,4 +440,18 @@ InfChatStore *
 inf_chat_get_store (InfChat *chat)
 {
   return chat->store;
+}
+
+/* NULL once it is stopped */
+InfChatDirect *
+inf_chat_get_direct (InfChat *chat)
+{
+  return chat->direct;
+}
+
+/* NULL once it is stopped */
+InfDht *
+inf_chat_get_table (InfChat *chat)
+{
+  return chat->table;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-error.h"
+#include "grid/chat/inf-chat-direct.h"
 #include "grid/chat/inf-chat-place.h"
 #include "grid/chat/inf-chat-store.h"
 
@@ -8,7 +9,6 @@ G_BEGIN_DECLS
 
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
-#define INF_METHOD_CHAT_TELL "chat.tell" /* a signed message to this member → empty */
 #define INF_SERVICE_CHAT "infinity-chat" /* a room's id; carries its frames */
 
 /**
@@ -19,7 +19,8 @@ G_BEGIN_DECLS
  */
 typedef struct _InfChat InfChat;
 
-InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, GError **error);
+InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table,
+                       GError **error);
 InfChat *inf_chat_ref (InfChat *chat);
 void inf_chat_unref (InfChat *chat);
 void inf_chat_stop (InfChat *chat);
@@ -27,6 +28,8 @@ void inf_chat_stop (InfChat *chat);
 InfJobContext *inf_chat_get_context (InfChat *chat);
 InfMembership *inf_chat_get_membership (InfChat *chat);
 InfChatStore *inf_chat_get_store (InfChat *chat);
+InfChatDirect *inf_chat_get_direct (InfChat *chat);
+InfDht *inf_chat_get_table (InfChat *chat);
 
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
                           gpointer user_data);
@@ -34,21 +37,6 @@ void inf_chat_reopen_async (InfChat *chat, InfChatCharter *charter, GAsyncReadyC
                             gpointer user_data);
 gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
-
-/**
- * InfChatToldFunc:
- * @message: (nullable): what somebody told this node alone, verified; %NULL once, when the node
- *   leaves its grid
- *
- * Returns: whether @message was for this one
- */
-typedef gboolean (*InfChatToldFunc) (const InfChatMessage *message, gpointer user_data);
-
-void inf_chat_add_listener (InfChat *chat, InfChatToldFunc func, gpointer user_data);
-void inf_chat_remove_listener (InfChat *chat, gpointer user_data);
-void inf_chat_tell_async (InfChat *chat, const InfChatMessage *message,
-                          GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_chat_tell_finish (InfChat *chat, GAsyncResult *result, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)
 

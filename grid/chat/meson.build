@@ -1,6 +1,7 @@
 grid_chat_lib = static_library('inf-grid-chat',
   'inf-chat-answer.c',
   'inf-chat-charter.c',
+  'inf-chat-direct.c',
   'inf-chat-frame.c',
   'inf-chat-guest-pairs.c',
   'inf-chat-message.c',
@@ -16,8 +17,8 @@ grid_chat_lib = static_library('inf-grid-chat',
   'inf-chat-visit.c',
   'inf-chat-wire.c',
   'inf-chat.c',
-  dependencies: [job_context_dep, grid_mpi_dep, db_dep, sodium_dep])
+  dependencies: [job_context_dep, grid_mpi_dep, table_dep, db_dep, sodium_dep])
 
 grid_chat_dep = declare_dependency(
   link_with: grid_chat_lib,
-  dependencies: [job_context_dep, grid_mpi_dep])
+  dependencies: [job_context_dep, grid_mpi_dep, table_dep])

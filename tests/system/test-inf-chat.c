@@ -56,6 +56,48 @@ test_what_one_says_reaches_all (void)
   grid_talker_await (ash, "closed", NULL, NULL);
 }
 
+static gboolean
+is_announced (gpointer grid)
+{
+  g_autoptr (GridResult) result = grid_call (grid, "elm", "get", "service/chat/lobby", NULL);
+
+  return result->status == 0;
+}
+
+static gboolean
+tells_by_mpi (gpointer talker)
+{
+  grid_talker_say (talker, "/msg ash hello?");
+  return grid_talker_find (talker, "told", "way", "mpi") > 0;
+}
+
+static void
+test_two_talk_by_an_mpi_program_of_their_own (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  grid_poll (is_announced, grid, GRID_TIMEOUT_MS, "the table names the room's server");
+  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
+  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
+  grid_talker_await (elm, "here", "name", "ash");
+  grid_poll (tells_by_mpi, elm, GRID_TIMEOUT_MS, "a direct message goes by MPI");
+  grid_talker_say (ash, "/msg elm yes");
+  grid_talker_await (ash, "told", "way", "mpi");
+
+  /* a program that stands still is given up, with a message in it */
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", "pkill -STOP infinity-chat-r", NULL), ==, 0);
+  grid_talker_say (ash, "/msg elm first");
+  grid_talker_say (ash, "/msg elm second");
+  g_assert_cmpuint (grid_talker_await (elm, "told", "text", "first"), <,
+                    grid_talker_await (elm, "told", "text", "second"));
+  grid_talker_await (ash, "told", "way", "link");
+
+  g_clear_pointer (&elm, grid_talker_free);
+  g_clear_pointer (&ash, grid_talker_free);
+  grid_await_no_strangers (grid);
+}
+
 static void
 test_who_is_removed_stays_out (void)
 {
@@ -176,6 +218,7 @@ static void
 add_tests (void)
 {
   g_test_add_func ("/grid/chat/reaches-all", test_what_one_says_reaches_all);
+  g_test_add_func ("/grid/chat/one-to-one", test_two_talk_by_an_mpi_program_of_their_own);
   g_test_add_func ("/grid/chat/removed", test_who_is_removed_stays_out);
   g_test_add_func ("/grid/chat/leaves-grid", test_who_leaves_the_grid_leaves_the_room);
   g_test_add_func ("/grid/chat/misbehaves", test_who_misbehaves_holds_up_nobody);
