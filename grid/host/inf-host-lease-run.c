@@ -226,6 +226,23 @@ typedef struct
   gint64 deadline_us;
 } WaitingCheck;
 
+/* A new member's first record may have no address yet. */
+static gboolean
+knows_all_addresses (InfHostLease *self)
+{
+  if (!find_participants (self, NULL))
+    return FALSE;
+  for (guint i = 0; i < self->prepare.participants->len; i++)
+    {
+      const InfLeaseParticipant *each = self->prepare.participants->pdata[i];
+
+      if (!inf_peer_id_equal (&each->peer_id, inf_keypair_get_peer_id (self->context->keypair))
+          && !each->addresses[0])
+        return FALSE;
+    }
+  return TRUE;
+}
+
 /* The client may have heard of a new member sooner than this host. */
 static gboolean
 check_once_all_are_known (gpointer user_data)
@@ -234,7 +251,7 @@ check_once_all_are_known (gpointer user_data)
   InfHostLease *lease = waiting->lease;
 
   if (lease->state == INF_HOST_LEASE_READY && !lease->sandbox && !lease->is_stopping
-      && g_get_monotonic_time () < waiting->deadline_us && !find_participants (lease, NULL))
+      && g_get_monotonic_time () < waiting->deadline_us && !knows_all_addresses (lease))
     return G_SOURCE_CONTINUE;
   start_check (lease, waiting->call);
   g_object_unref (lease);
