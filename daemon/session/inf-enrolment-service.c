@@ -27,7 +27,7 @@ may_enrol (GBytes *secret, gpointer user_data)
   InfEnrolmentService *service = user_data;
   gsize size;
   const char *data = g_bytes_get_data (secret, &size);
-  g_autofree char *text = g_strndup (data, size);
+  g_autofree char *text = g_strndup (size ? data : "", size);
   g_autoptr (GError) error = NULL;
 
   return inf_invite_book_check_text (service->book, text, g_get_real_time (), &error)
