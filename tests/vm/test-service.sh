@@ -70,6 +70,8 @@ yields_to_owner() {
   ticks() { awk '{print $14 + $15}' "/proc/$rank/stat"; }
   job=$(infinity submit /usr/bin/md5sum /dev/zero 2>/dev/null) && wait_for 60 pgrep -x md5sum || return 1
   rank=$(pgrep -x md5sum)
+  has_run() { [ "$(ticks)" -ge 20 ]; }
+  wait_for 30 has_run || return 1
   systemd-run --quiet --user --unit owner sha1sum /dev/zero && wait_for 30 pgrep -x sha1sum || return 1
   before=$(ticks)
   has_computed() { [ "$(ps -o cputimes= -C sha1sum)" -ge 2 ]; }
