@@ -12,7 +12,7 @@
 /* Two nodes talk as a guest and a room do: over their link at first, then through an MPI program of
  * their own, which the node with the lower id starts.
  *
- *   by link ── a message was taken ──▶ the program starts ──▶ by MPI ── it ends, or is silent ──┐
+ *   by link ─── both have written ───▶ the program starts ──▶ by MPI ── it ends, or is silent ──┐
  *      ▲───────────────────────────────────────────────────────────────────────────────────────┘
  *
  * One message is under way at a time, so a change of ways keeps their order. It is sent again after
@@ -47,11 +47,12 @@ typedef struct
   InfChatPace pace;           /* the peer's */
   guint64 taken[MAX_WAITING]; /* a ring: the numbers of the peer's last messages */
   guint n_taken;
-  GQueue waiting;     /* of GTask, each with its message's bytes; the first is under way */
-  gboolean has_begun; /* one of the two has taken a message */
-  InfChatPair *pair;  /* only where this node has started it */
-  InfChatWire *wire;  /* NULL: by link */
-  guint answer_timer; /* runs while a message is on the wire */
+  GQueue waiting;      /* of GTask, each with its message's bytes; the first is under way */
+  gboolean has_spoken; /* the peer has taken a message since the last program ended */
+  gboolean has_heard;  /* so has this node */
+  InfChatPair *pair;   /* only where this node has started it */
+  InfChatWire *wire;   /* NULL: by link */
+  guint answer_timer;  /* runs while a message is on the wire */
   guint idle_timer;
 } Conversation;
 
@@ -93,6 +94,9 @@ fall_back_to_link (gpointer conversation)
 {
   Conversation *self = conversation;
 
+  /* a program that never came up is not tried again */
+  if (self->wire)
+    self->has_spoken = self->has_heard = FALSE;
   g_clear_pointer (&self->wire, inf_chat_wire_close);
   g_clear_pointer (&self->pair, inf_chat_pair_free);
   if (!self->answer_timer)
@@ -205,16 +209,17 @@ starts_pair (const Conversation *self)
   return inf_peer_id_compare (own_id (self->direct), &self->peer) < 0;
 }
 
-/* MPI is tried once for a conversation: the link does as well. */
+/* Both have to speak before there is a program: nobody gets a sandbox here by writing unasked.
+ * @flag: has_spoken or has_heard */
 static void
-begin_conversation (Conversation *self)
+note_turn (Conversation *self, gboolean *flag)
 {
   g_autoptr (GError) error = NULL;
 
-  if (self->has_begun || self->direct->listeners->len == 0)
+  if (*flag || self->direct->listeners->len == 0)
     return;
-  self->has_begun = TRUE;
-  if (starts_pair (self))
+  *flag = TRUE;
+  if (self->has_spoken && self->has_heard && starts_pair (self))
     self->pair
         = inf_chat_pair_new (self->direct->context, &self->peer, no_room, on_pair, self, &error);
   if (error)
@@ -236,8 +241,8 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
   Conversation *self = g_hash_table_lookup (direct->conversations, peer);
 
   /* The peer may ask before its answer to this node's first message is here. */
-  if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self)
-      || !(self->has_begun || self->waiting.length > 0))
+  if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self) || !self->has_heard
+      || !(self->has_spoken || self->waiting.length > 0))
     return FALSE;
   if (fd >= 0)
     {
@@ -285,7 +290,7 @@ take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GErro
       return FALSE;
     }
   self->taken[self->n_taken++ % MAX_WAITING] = message->number;
-  begin_conversation (self);
+  note_turn (self, &self->has_heard);
   return TRUE;
 }
 
@@ -311,7 +316,7 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
   if (self->direct && reply)
-    begin_conversation (self);
+    note_turn (self, &self->has_spoken);
   if (self->direct && (reply || inf_error_is_refused (error)))
     return_first (self, INF_CHAT_BY_LINK, error);
   else
@@ -442,7 +447,7 @@ suspend_conversation (gpointer peer, gpointer conversation, gpointer user_data)
 {
   Conversation *self = conversation;
 
-  self->has_begun = FALSE;
+  self->has_spoken = self->has_heard = FALSE;
   fall_back_to_link (self);
 }
 

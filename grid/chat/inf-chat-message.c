@@ -11,6 +11,8 @@
 
 /* room, verb, author's key, subject's id (empty for none), number, text */
 #define TYPE G_VARIANT_TYPE ("(ayyayayts)")
+/* Beside its text. An envelope can be padded, and an entry has to fit into a frame. */
+#define MAX_OVERHEAD_BYTES 512
 
 const char *
 inf_chat_verb_to_text (InfChatVerb verb)
@@ -111,6 +113,11 @@ inf_chat_message_parse (GBytes *bytes, GError **error)
     }
   message->bytes = g_bytes_ref (bytes);
   g_variant_get_child (content, 5, "s", &message->text);
+  if (g_bytes_get_size (bytes) > strlen (message->text) + MAX_OVERHEAD_BYTES)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "a chat message with padding");
+      return NULL;
+    }
   return check_text (message->text, error) ? g_steal_pointer (&message) : NULL;
 }
 

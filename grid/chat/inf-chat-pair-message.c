@@ -34,7 +34,7 @@ inf_chat_pair_message_encode (guint8 kind, const guint8 job_id[INF_JOB_ID_SIZE_B
  * @ret_job_id: (out): left alone on failure
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the data
+ * Returns: (transfer full) (nullable): the data, never empty
  */
 GBytes *
 inf_chat_pair_message_decode (GBytes *bytes, guint8 kind, guint8 ret_job_id[INF_JOB_ID_SIZE_BYTES],
@@ -51,6 +51,11 @@ inf_chat_pair_message_decode (GBytes *bytes, guint8 kind, guint8 ret_job_id[INF_
   if (size != INF_JOB_ID_SIZE_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a job's id of another length");
+      return NULL;
+    }
+  if (g_variant_n_children (data_field) == 0)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "neither a room nor a command");
       return NULL;
     }
   memcpy (ret_job_id, job_id, size);

@@ -49,7 +49,6 @@ typedef struct
   guint64 last_said;
   guint64 told_reached;
   gint64 typed_unix_us;
-  InfChatPace pace;
   guint n_refusals;
 } Guest;
 
@@ -62,10 +61,11 @@ struct _InfChatRoom
   gsize recent_bytes;
   guint64 last_number;
   gint64 last_unix_us;
-  GHashTable *muted;   /* set of InfPeerId */
-  GHashTable *removed; /* set of InfPeerId */
-  GHashTable *banned;  /* InfPeerId → gint64: until when */
-  GQueue actions;      /* of InfChatAction */
+  GHashTable *mutings;  /* InfPeerId → InfChatEntry: the last order to mute or unmute */
+  GHashTable *removals; /* the same, to remove or readmit */
+  GHashTable *paces;    /* InfPeerId → InfChatPace: leaving and coming back gains nothing */
+  GHashTable *banned;   /* InfPeerId → gint64: until when */
+  GQueue actions;       /* of InfChatAction */
 };
 
 const char *
@@ -145,18 +145,37 @@ remember (InfChatRoom *room, InfChatEntry *entry)
 /* What the founder has ordered holds over restarts and on whatever node serves the room, as it is
  * read from the history. */
 static void
-obey (InfChatRoom *room, const InfChatMessage *message)
+obey (InfChatRoom *room, InfChatEntry *entry)
 {
-  const InfPeerId *subject = &message->subject;
+  InfChatVerb verb = entry->message->verb;
+  GHashTable *orders
+      = verb == INF_CHAT_MUTED || verb == INF_CHAT_UNMUTED ? room->mutings : room->removals;
 
-  if (message->verb == INF_CHAT_MUTED)
-    g_hash_table_add (room->muted, inf_peer_id_copy (subject));
-  else if (message->verb == INF_CHAT_UNMUTED)
-    g_hash_table_remove (room->muted, subject);
-  else if (message->verb == INF_CHAT_REMOVED)
-    g_hash_table_add (room->removed, inf_peer_id_copy (subject));
-  else if (message->verb == INF_CHAT_READMITTED)
-    g_hash_table_remove (room->removed, subject);
+  if (verb != INF_CHAT_SAID)
+    g_hash_table_replace (orders, &entry->message->subject, inf_chat_entry_ref (entry));
+}
+
+static gboolean
+is_muted (const InfChatRoom *room, const InfPeerId *peer)
+{
+  const InfChatEntry *order = g_hash_table_lookup (room->mutings, peer);
+
+  return order && order->message->verb == INF_CHAT_MUTED;
+}
+
+static gboolean
+is_removed (const InfChatRoom *room, const InfPeerId *peer)
+{
+  const InfChatEntry *order = g_hash_table_lookup (room->removals, peer);
+
+  return order && order->message->verb == INF_CHAT_REMOVED;
+}
+
+/* Returns: whether the founder has neither muted nor removed @peer */
+gboolean
+inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *peer)
+{
+  return !is_muted (room, peer) && !is_removed (room, peer);
 }
 
 /**
@@ -176,13 +195,16 @@ inf_chat_room_new (InfChatCharter *charter, InfMembership *membership, GPtrArray
   room->charter = inf_chat_charter_ref (charter);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
-  room->muted = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  room->removed = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  room->mutings = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
+                                         (GDestroyNotify)inf_chat_entry_unref);
+  room->removals = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
+                                          (GDestroyNotify)inf_chat_entry_unref);
+  room->paces = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   room->banned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   for (guint i = 0; history && i < history->len; i++)
     {
       InfChatEntry *entry = history->pdata[i];
-      obey (room, entry->message);
+      obey (room, entry);
       remember (room, entry);
       room->last_number = MAX (room->last_number, entry->number);
       room->last_unix_us = MAX (room->last_unix_us, entry->time_unix_us);
@@ -198,8 +220,9 @@ inf_chat_room_free (InfChatRoom *room)
   g_ptr_array_unref (room->guests);
   g_queue_clear_full (&room->recent, (GDestroyNotify)inf_chat_entry_unref);
   g_queue_clear_full (&room->actions, action_free);
-  g_hash_table_unref (room->muted);
-  g_hash_table_unref (room->removed);
+  g_hash_table_unref (room->mutings);
+  g_hash_table_unref (room->removals);
+  g_hash_table_unref (room->paces);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
   inf_chat_charter_unref (room->charter);
@@ -232,6 +255,25 @@ count_visits (const InfChatRoom *room, const InfPeerId *peer)
       n += is_there (guest) && inf_peer_id_equal (&guest->peer, peer);
     }
   return n;
+}
+
+static guint
+count_unanswered (const InfChatRoom *room, const InfPeerId *peer)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < room->guests->len; i++)
+    {
+      const Guest *guest = room->guests->pdata[i];
+      n += guest->state == ASKED && inf_peer_id_equal (&guest->peer, peer);
+    }
+  return n;
+}
+
+gboolean
+inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer)
+{
+  return count_visits (room, peer) > 0;
 }
 
 /* Presence */
@@ -350,7 +392,8 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, In
   g_ptr_array_add (room->guests, new_guest);
   if (room->guests->len > INF_CHAT_MAX_GUESTS)
     send_away (room, new_guest, INF_ERROR_REFUSED, "the room is full");
-  else if (is_banned (room, peer, now_unix_us))
+  else if (is_banned (room, peer, now_unix_us)
+           || count_unanswered (room, peer) > INF_CHAT_MAX_VISITS)
     send_away (room, new_guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
   else
     send (room, new_guest, INF_CHAT_CHALLENGE,
@@ -393,7 +436,7 @@ identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 no
     return NULL;
   if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the certificate is somebody else's");
-  else if (g_hash_table_contains (room->removed, &guest->peer))
+  else if (is_removed (room, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has removed you");
   else
     return g_steal_pointer (&certificate);
@@ -420,7 +463,6 @@ replace (InfChatRoom *room, Guest *former, Guest *guest)
   guest->since_unix_us = former->since_unix_us;
   guest->last_said = former->last_said;
   guest->told_reached = former->told_reached;
-  guest->pace = former->pace;
   drop (room, former);
 }
 
@@ -437,9 +479,20 @@ tell_people (InfChatRoom *room, const Guest *newcomer)
     }
 }
 
+/* With the orders that still hold, however old: the newcomer may have to take the room over. */
 static void
 tell_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
+  const InfChatEntry *oldest = g_queue_peek_head (&room->recent);
+  g_autoptr (GList) orders = g_list_concat (g_hash_table_get_values (room->mutings),
+                                            g_hash_table_get_values (room->removals));
+
+  for (GList *link = orders; link; link = link->next)
+    {
+      InfChatEntry *order = link->data;
+      if (order->number > after && order->number < oldest->number)
+        add_action (room, newcomer->number, order->frame, NULL);
+    }
   for (GList *link = room->recent.head; link; link = link->next)
     {
       InfChatEntry *entry = link->data;
@@ -466,7 +519,6 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   guest->visit = answer.visit;
   guest->since_unix_us = now_unix_us;
   guest->has = MIN (answer.after, room->last_number);
-  inf_chat_pace_init (&guest->pace, now_unix_us);
   Guest *former = find_former (room, guest);
   if (former)
     replace (room, former, guest);
@@ -478,8 +530,7 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   guest->state = IN;
   tell_history (room, guest, answer.after);
   tell_people (room, guest);
-  send (room, guest, INF_CHAT_WELCOME,
-        g_variant_new ("(b)", !g_hash_table_contains (room->muted, &guest->peer)));
+  send (room, guest, INF_CHAT_WELCOME, g_variant_new ("(b)", !is_muted (room, &guest->peer)));
   if (was_here && !former)
     return;
   g_autoptr (GBytes) news = inf_chat_frame_encode (INF_CHAT_PERSON, describe_person (guest, TRUE));
@@ -487,6 +538,19 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
 }
 
 /* Saying */
+
+static InfChatPace *
+ensure_pace (InfChatRoom *room, const InfPeerId *peer, gint64 now_unix_us)
+{
+  InfChatPace *pace = g_hash_table_lookup (room->paces, peer);
+
+  if (pace)
+    return pace;
+  pace = g_new (InfChatPace, 1);
+  inf_chat_pace_init (pace, now_unix_us);
+  g_hash_table_insert (room->paces, inf_peer_id_copy (peer), pace);
+  return pace;
+}
 
 /* One that was sent again, as its author didn't hear that it had arrived */
 static gboolean
@@ -510,7 +574,7 @@ may_say (const InfChatRoom *room, const Guest *guest, const InfChatMessage *mess
   if (memcmp (message->room, room->charter->id, sizeof message->room) != 0
       || !inf_peer_id_equal (&message->author_id, &guest->peer) || message->verb == INF_CHAT_TOLD)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
-  else if (message->verb == INF_CHAT_SAID && g_hash_table_contains (room->muted, &guest->peer))
+  else if (message->verb == INF_CHAT_SAID && is_muted (room, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has muted you");
   else if (message->verb != INF_CHAT_SAID && !inf_peer_id_equal (&guest->peer, founder))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
@@ -563,7 +627,8 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   if (is_known (room, message))
     return;
   /* before the signature, which costs more than all the rest */
-  if (!inf_chat_pace_take (&guest->pace, strlen (message->text), now_unix_us))
+  if (!inf_chat_pace_take (ensure_pace (room, &guest->peer, now_unix_us), strlen (message->text),
+                           now_unix_us))
     {
       refuse (room, guest, message->number, "not sent: you are too fast; wait a moment",
               now_unix_us);
@@ -589,7 +654,7 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   remember (room, entry);
   send_to_all (room, NULL, entry->frame);
   add_action (room, 0, NULL, entry);
-  obey (room, entry->message);
+  obey (room, entry);
   if (entry->message->verb == INF_CHAT_REMOVED)
     send_away_all_of (room, &entry->message->subject);
   tell_reached (room);
@@ -599,7 +664,7 @@ static void
 type (InfChatRoom *room, Guest *guest, gint64 now_unix_us)
 {
   if (ABS (now_unix_us - guest->typed_unix_us) < TYPING_INTERVAL_US
-      || g_hash_table_contains (room->muted, &guest->peer))
+      || is_muted (room, &guest->peer))
     return;
   guest->typed_unix_us = now_unix_us;
   g_autoptr (GBytes) frame = inf_chat_frame_encode (

@@ -81,6 +81,8 @@ gint64 inf_chat_room_get_deadline (const InfChatRoom *room);
 void inf_chat_room_expire (InfChatRoom *room, gint64 now_unix_us);
 gboolean inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action);
 
+gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);
+gboolean inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *peer);
 GArray *inf_chat_room_list_people (const InfChatRoom *room);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)

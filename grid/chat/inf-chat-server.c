@@ -151,6 +151,12 @@ inf_chat_server_get_charter (InfChatServer *server)
   return server->charter;
 }
 
+const InfChatRoom *
+inf_chat_server_get_room (InfChatServer *server)
+{
+  return server->room;
+}
+
 /**
  * inf_chat_server_describe:
  * @server: a server

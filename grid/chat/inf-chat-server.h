@@ -18,6 +18,7 @@ InfChatServer *inf_chat_server_new (InfChatCharter *charter, InfMembership *memb
 void inf_chat_server_close (InfChatServer *server, InfError code, const char *why);
 
 InfChatCharter *inf_chat_server_get_charter (InfChatServer *server);
+const InfChatRoom *inf_chat_server_get_room (InfChatServer *server);
 InfChatPlace *inf_chat_server_describe (InfChatServer *server);
 void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, InfChatWay way);
 

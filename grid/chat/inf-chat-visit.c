@@ -35,6 +35,7 @@
 /* Marks for delivered wait for each other a little, as there is one for each message and member. */
 #define REACHED_DELAY_MS 30
 #define MAX_WAITING 64
+#define MAX_CLOCK_LEAD_US (30 * G_TIME_SPAN_DAY)
 /* Own messages that another server may not have, as it was in another half of a network, or had
  * them not yet when the former died */
 #define MAX_KEPT 16
@@ -49,7 +50,7 @@ typedef struct
   InfChatWay way;
   InfEndpoint *server;
   InfChatPeople *people;  /* as the room says it on this line */
-  gint64 history_unix_us; /* when the first entry was taken that came before WELCOME; 0 for none */
+  gint64 history_unix_us; /* when the first text was taken that came before WELCOME; 0 for none */
   gboolean is_in;
 } Line;
 
@@ -489,8 +490,9 @@ note_taken (InfChatVisit *self, const InfChatEntry *entry)
 
   if (!link)
     return; /* another visit's */
-  ((Said *)link->data)->taken_unix_us = entry->time_unix_us;
-  self->n_waiting--;
+  Said *said = link->data;
+  self->n_waiting -= !said->taken_unix_us; /* another server may have taken it before */
+  said->taken_unix_us = entry->time_unix_us;
   if (self->said.length > MAX_KEPT && oldest->taken_unix_us)
     said_free (g_queue_pop_head (&self->said));
 }
@@ -515,8 +517,18 @@ take_entry (Line *line, GBytes *frame, GError **error)
 
   if (!entry)
     return FALSE;
+  /* A time far ahead would age the whole history here, and so high a number leave none for a
+   * successor. No room counts faster than the clock. */
+  gint64 latest_unix_us = g_get_real_time () + MAX_CLOCK_LEAD_US;
+  if (entry->time_unix_us <= 0 || entry->time_unix_us > latest_unix_us
+      || entry->number > (guint64)entry->time_unix_us)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the room's clock or count is far off");
+      return FALSE;
+    }
   self->last_entry = entry->number;
-  if (!line->is_in && !line->history_unix_us)
+  if (!line->is_in && !line->history_unix_us && entry->message->verb == INF_CHAT_SAID)
     line->history_unix_us = entry->time_unix_us;
   if (self->reached_timer == 0)
     self->reached_timer = g_timeout_add (REACHED_DELAY_MS, tell_reached, self);

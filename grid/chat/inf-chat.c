@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #define COMPARE_TIMEOUT_MS 15000
+#define COMPARE_AGAIN_MS 2000
+#define MAX_COMPARISONS 10
 
 struct _InfChat
 {
@@ -74,13 +76,10 @@ compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
         {
           const InfChatPlace *place = own->pdata[k];
           InfChatServer *server = find_by_id (chat, place->charter->id);
-          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes))
+          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes)
+              || !inf_chat_room_is_in_good_standing (inf_chat_server_get_room (server), peer)
+              || !inf_chat_place_is_better (their, place))
             continue;
-          if (!inf_chat_place_is_better (their, place))
-            {
-              inf_chat_announce (chat->table, place->charter->name);
-              continue;
-            }
           g_message ("another node goes on with the chat room %s", place->charter->name);
           inf_chat_store_put_room (chat->store, place->charter, FALSE);
           g_ptr_array_remove_fast (chat->servers, server);
@@ -94,34 +93,60 @@ typedef struct
 {
   InfChat *chat;
   InfPeerId peer;
+  guint n_tries;
 } Meeting;
+
+static void send_rooms (gpointer user_data);
+
+static void
+meeting_free (Meeting *meeting)
+{
+  inf_chat_unref (meeting->chat);
+  g_free (meeting);
+}
 
 static void
 on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Meeting *meeting = user_data;
-  g_autoptr (InfChat) chat = meeting->chat;
+  Meeting *meeting = user_data;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
 
-  if (reply && chat->store)
-    compare (chat, &meeting->peer, reply);
+  /* The first call over a network that has just healed may meet a link from before. */
+  if (!reply && meeting->chat->store && ++meeting->n_tries < MAX_COMPARISONS)
+    {
+      g_timeout_add_once (COMPARE_AGAIN_MS, send_rooms, meeting);
+      return;
+    }
+  if (reply && meeting->chat->store)
+    compare (meeting->chat, &meeting->peer, reply);
+  meeting_free (meeting);
+}
+
+static void
+send_rooms (gpointer user_data)
+{
+  Meeting *meeting = user_data;
+  InfChat *chat = meeting->chat;
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, &meeting->peer);
+
+  if (!info || chat->servers->len == 0)
+    {
+      meeting_free (meeting);
+      return;
+    }
+  g_autoptr (GPtrArray) places = describe_rooms (chat);
+  g_autoptr (GBytes) rooms = inf_chat_places_encode (places);
+  g_autoptr (InfEndpoint) peer = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
+  inf_links_call_async (chat->context->links, peer, INF_METHOD_CHAT_ROOMS, rooms,
+                        COMPARE_TIMEOUT_MS, NULL, on_compared, meeting);
 }
 
 static void
 on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
-  InfChat *chat = user_data;
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, id);
+  const Meeting meeting = { .chat = inf_chat_ref (user_data), .peer = *id };
 
-  if (!info || chat->servers->len == 0)
-    return;
-  g_autoptr (GPtrArray) places = describe_rooms (chat);
-  g_autoptr (GBytes) rooms = inf_chat_places_encode (places);
-  g_autoptr (InfEndpoint) peer = inf_endpoint_new (id, (const char *const *)info->addresses);
-  Meeting *meeting = g_new (Meeting, 1);
-  *meeting = (Meeting){ inf_chat_ref (chat), *id };
-  inf_links_call_async (chat->context->links, peer, INF_METHOD_CHAT_ROOMS, rooms,
-                        COMPARE_TIMEOUT_MS, NULL, on_compared, meeting);
+  send_rooms (g_memdup2 (&meeting, sizeof meeting));
 }
 
 /* What others ask */
@@ -172,6 +197,9 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
 
   if (inf_chat_direct_admit (chat->direct, room, guest, fd))
     return TRUE;
+  /* everybody comes by link first */
+  if (server && !inf_chat_room_has_guest (inf_chat_server_get_room (server), guest))
+    server = NULL;
   if (server && fd >= 0)
     inf_chat_server_admit (server, fd, guest, INF_CHAT_BY_MPI);
   else if (fd >= 0)

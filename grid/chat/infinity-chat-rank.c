@@ -28,6 +28,8 @@
 #define MAX_DESCRIPTORS 256
 /* In case that Open MPI has made a socket that is not known yet */
 #define LOOK_AGAIN_MS 500
+/* In case that one of its sockets was full */
+#define SEND_AGAIN_MS 20
 enum
 {
   TAG_DATA,
@@ -186,7 +188,10 @@ carry (Rank *rank)
         break;
       rank->sockets[0].events
           = (short)((rank->sending == MPI_REQUEST_NULL ? POLLIN : 0) | (rank->n_in ? POLLOUT : 0));
-      int n = poll (rank->sockets, rank->n_sockets, LOOK_AGAIN_MS);
+      /* A node's last words are read when there is room for them, though it has hung up. */
+      rank->sockets[0].fd = rank->sockets[0].events ? rank->wire_fd : -1;
+      int n = poll (rank->sockets, rank->n_sockets,
+                    rank->sending == MPI_REQUEST_NULL ? LOOK_AGAIN_MS : SEND_AGAIN_MS);
       if (n == 0 || (n > 0 && has_closed_one (rank)))
         find_sockets (rank);
       else if (n > 0 && rank->sockets[0].revents & POLLOUT)
@@ -213,7 +218,6 @@ main (int argc, char **argv)
     MPI_Abort (MPI_COMM_WORLD, 1);
   rank.other = 1 - index;
   rank.sending = rank.receiving = MPI_REQUEST_NULL;
-  rank.sockets[0].fd = rank.wire_fd;
   /* from here on the two are connected, and the sockets there */
   MPI_Sendrecv (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, &answer, 1, MPI_BYTE, rank.other,
                 TAG_DATA, MPI_COMM_WORLD, MPI_STATUS_IGNORE);

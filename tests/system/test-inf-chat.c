@@ -46,6 +46,8 @@ test_what_one_says_reaches_all (void)
   g_autoptr (GridResult) found = grid_call (grid, "ash", "chat", "--search", "GRÜSSE", NULL);
   g_assert_nonnull (strstr (found->out, "oak: Grüße aus 北京 👋\n"));
   g_autoptr (GridResult) all = grid_call (grid, "ash", "chat", "--search", "", NULL);
+  g_assert_nonnull (strstr (all->out, "gnihton"));
+  g_assert_null (strstr (all->out, "\xe2\x80\xae"));
   g_assert_null (strchr (all->out, '\033'));
 
   grid_talker_say (elm, "/msg ash only you");
@@ -67,7 +69,11 @@ is_announced (gpointer grid)
 static gboolean
 tells_by_mpi (gpointer talker)
 {
-  grid_talker_say (talker, "/msg ash hello?");
+  g_autofree char *text = g_uuid_string_random ();
+  g_autofree char *line = g_strconcat ("/msg ash ", text, NULL);
+
+  grid_talker_say (talker, line);
+  grid_talker_await (talker, "told", "text", text);
   return grid_talker_find (talker, "told", "way", "mpi") > 0;
 }
 
@@ -81,6 +87,7 @@ test_two_talk_by_an_mpi_program_of_their_own (void)
   g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
   g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
   grid_talker_await (elm, "here", "name", "ash");
+  grid_talker_say (ash, "/msg elm hello");
   grid_poll (tells_by_mpi, elm, GRID_TIMEOUT_MS, "a direct message goes by MPI");
   grid_talker_say (ash, "/msg elm yes");
   grid_talker_await (ash, "told", "way", "mpi");
@@ -91,7 +98,6 @@ test_two_talk_by_an_mpi_program_of_their_own (void)
   grid_talker_say (ash, "/msg elm second");
   g_assert_cmpuint (grid_talker_await (elm, "told", "text", "first"), <,
                     grid_talker_await (elm, "told", "text", "second"));
-  grid_talker_await (ash, "told", "way", "link");
 
   g_clear_pointer (&elm, grid_talker_free);
   g_clear_pointer (&ash, grid_talker_free);

@@ -1,4 +1,4 @@
-#include "tests/system/fixture/grid-checks.h"
+#include "tests/system/fixture/grid-talker.h"
 
 #include <string.h>
 
@@ -108,9 +108,26 @@ test_credits_are_one_grids (void)
 }
 
 static void
+test_both_chat_in_one_room (void)
+{
+  g_autoptr (Grid) grid = start_mixed ();
+
+  grid_must (grid, "ash", "chat", "serve", NULL);
+  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
+  g_autoptr (GridTalker) fir = grid_talker_enter (grid, "fir");
+  grid_talker_await_way (grid, "fir", "mpi");
+  grid_talker_await_way (grid, "elm", "link");
+  grid_talker_say (elm, "from 12");
+  grid_talker_say (fir, "from 13");
+  grid_talker_await (fir, "said", "text", "from 12");
+  grid_talker_await (elm, "said", "text", "from 13");
+}
+
+static void
 add_tests (void)
 {
   g_test_add_func ("/debians/files-go-both-ways", test_files_go_both_ways);
+  g_test_add_func ("/debians/both-chat-in-one-room", test_both_chat_in_one_room);
   g_test_add_func ("/debians/credits-are-one-grids", test_credits_are_one_grids);
   g_test_add_func ("/debians/a-job-runs-where-open-mpi-is-the-submitters",
                    test_a_job_runs_where_open_mpi_is_the_submitters);

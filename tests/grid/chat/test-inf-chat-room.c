@@ -446,6 +446,63 @@ test_nonsense_ends_the_connection (void)
   assert_sent_away (room, 2, INF_ERROR_INVALID);
 }
 
+static void
+test_an_old_order_reaches_newcomers (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  enter (room, 1, 0);
+  say (room, 1, chat_message (room->grid, 0, INF_CHAT_REMOVED, 1, 1, "long ago"));
+  for (guint i = 0; i < INF_CHAT_RECENT_ENTRIES; i++)
+    {
+      room->now_unix_us += G_USEC_PER_SEC;
+      say_text (room, 1, 0, 2 + i, "since");
+    }
+  connect_guest (room, 2, 2);
+  answer (room, 2, 2, 2, 2);
+  assert_heard (room, 2, "long ago");
+  g_assert_false (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 1)));
+}
+
+static void
+test_coming_back_is_no_way_to_say_more (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  for (guint guest = 1; guest <= 3; guest++)
+    {
+      enter (room, guest, 1);
+      for (guint i = 0; i < 20; i++)
+        say_text (room, guest, 1, 100 * guest + i, "flood");
+      receive (room, guest, INF_CHAT_GOODBYE, g_variant_new ("(ss)", "cancelled", "left"));
+    }
+  g_assert_cmpuint (room->kept->len, ==, 20);
+}
+
+static void
+test_silent_connections_do_not_fill_the_room (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  for (guint guest = 1; guest <= INF_CHAT_MAX_VISITS + 1; guest++)
+    connect_guest (room, guest, 1);
+  assert_sent_away (room, INF_CHAT_MAX_VISITS + 1, INF_ERROR_REFUSED);
+}
+
+static void
+test_others_see_who_types (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  enter (room, 1, 1);
+  enter (room, 2, 2);
+  for (guint i = 0; i < 2; i++)
+    receive (room, 1, INF_CHAT_TYPING, g_variant_new_parsed ("(@ay [],)"));
+  g_autoptr (GVariant) typing = next_frame (room, 2, INF_CHAT_TYPING);
+  g_assert_nonnull (typing);
+  g_assert_null (next_frame (room, 2, INF_CHAT_TYPING));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -467,5 +524,9 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/reached", test_a_mark_comes_when_all_have_it);
   g_test_add_func ("/chat-room/no-answer", test_who_does_not_answer_is_sent_away);
   g_test_add_func ("/chat-room/nonsense", test_nonsense_ends_the_connection);
+  g_test_add_func ("/chat-room/old-order", test_an_old_order_reaches_newcomers);
+  g_test_add_func ("/chat-room/coming-back", test_coming_back_is_no_way_to_say_more);
+  g_test_add_func ("/chat-room/silent-connections", test_silent_connections_do_not_fill_the_room);
+  g_test_add_func ("/chat-room/typing", test_others_see_who_types);
   return g_test_run ();
 }
