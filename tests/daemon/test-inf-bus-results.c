@@ -129,6 +129,12 @@ test_tells_of_a_new_one (NodeFixture *fixture, gconstpointer data)
   g_assert_nonnull (strstr (printed, "added 10 integers"));
 }
 
+static void
+set_true (gpointer flag)
+{
+  *(gboolean *)flag = TRUE;
+}
+
 /* Returns: (transfer full): the state of sum-1, once it is over */
 static char *
 wait_for_end (NodeFixture *fixture, char **ret_unkept)
@@ -146,6 +152,12 @@ wait_for_end (NodeFixture *fixture, char **ret_unkept)
           g_assert_true (g_variant_lookup (job, "unkept", "s", ret_unkept));
           return g_steal_pointer (&state);
         }
+      /* Asking without a pause would leave the job, which yields to all, nothing of a single core.
+       */
+      gboolean is_due = FALSE;
+      g_timeout_add_once (100, set_true, &is_due);
+      while (!is_due)
+        g_main_context_iteration (NULL, TRUE);
     }
 }
 
