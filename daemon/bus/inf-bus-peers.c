@@ -57,7 +57,8 @@ static void
 schedule (Peers *peers)
 {
   gint64 deadline_us = inf_peer_news_get_deadline_us (peers->news);
-  gint64 wait_us = MAX (deadline_us - g_get_monotonic_time (), 0);
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
+  gint64 wait_us = MAX (left_us, 0);
 
   if (peers->source == 0 && deadline_us != G_MAXINT64)
     peers->source = g_timeout_add ((guint)(wait_us / 1000) + 1, on_deadline, peers);

@@ -87,7 +87,8 @@ schedule (InfRegistry *self)
   if (!self->links)
     return;
   deadline_us = MIN (deadline_us, inf_registration_get_deadline_us (self->registration));
-  gint64 wait_us = MAX (deadline_us - g_get_monotonic_time (), 0);
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
+  gint64 wait_us = MAX (left_us, 0);
   self->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_timer, self);
 }
 

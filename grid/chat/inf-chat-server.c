@@ -45,7 +45,8 @@ static void
 arm_timer (InfChatServer *server)
 {
   gint64 deadline_unix_us = inf_chat_room_get_deadline (server->room);
-  gint64 wait_us = MAX (deadline_unix_us - g_get_real_time (), 0);
+  gint64 left_us = deadline_unix_us - g_get_real_time ();
+  gint64 wait_us = MAX (left_us, 0);
 
   g_clear_handle_id (&server->timer, g_source_remove);
   if (deadline_unix_us != G_MAXINT64)

@@ -334,6 +334,7 @@ read_head (InfProxy *self, int fd, GString *buffer, GError **error)
                        "not a request to a proxy: a head of more than %zu bytes", sizeof part);
           return 0;
         }
+      gint64 left_us = deadline_us - g_get_monotonic_time ();
       gssize n = recv (fd, part, sizeof part, 0);
       if (n > 0)
         g_string_append_len (buffer, part, n);
@@ -342,8 +343,7 @@ read_head (InfProxy *self, int fd, GString *buffer, GError **error)
           g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the client is gone");
           return 0;
         }
-      else if (!wait_for (self, fd, POLLIN,
-                          (int)MAX ((deadline_us - g_get_monotonic_time ()) / 1000, 0), error))
+      else if (!wait_for (self, fd, POLLIN, (int)MAX (left_us / 1000, 0), error))
         return 0;
     }
   return end;

@@ -59,7 +59,8 @@ pass_by (InfDispatcher *self, gint64 due_us)
   due_us = MAX (due_us, self->rested_us);
   if (self->timer > 0 && self->due_us <= due_us)
     return;
-  gint64 wait_us = MAX (due_us - g_get_monotonic_time (), 0);
+  gint64 left_us = due_us - g_get_monotonic_time ();
+  gint64 wait_us = MAX (left_us, 0);
   g_clear_handle_id (&self->timer, g_source_remove);
   self->due_us = due_us;
   self->timer = g_timeout_add ((guint)((wait_us + 999) / 1000), on_pass_due, self);

@@ -302,7 +302,8 @@ arm_timer (InfJobRunner *self)
   g_clear_handle_id (&self->timer, g_source_remove);
   if (deadline_us == G_MAXINT64)
     return;
-  gint64 wait_ms = (MAX (deadline_us - g_get_monotonic_time (), 0) + 999) / 1000;
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
+  gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
   self->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, self);
 }
 

@@ -144,7 +144,9 @@ carry (int one_fd, int other_fd, gint64 delay_ns)
           if (first)
             due_ns = MIN (due_ns, first->due_ns);
         }
-      gint64 wait_ns = MAX (due_ns - now_ns (), 0);
+      /* MAX() would read the clock twice, and ppoll() refuses a negative time. */
+      gint64 left_ns = due_ns - now_ns ();
+      gint64 wait_ns = MAX (left_ns, 0);
       struct timespec wait = { wait_ns / 1000000000, wait_ns % 1000000000 };
       if (ppoll (fds, 2, due_ns == G_MAXINT64 ? NULL : &wait, NULL) < 0 && errno != EINTR)
         _exit (1);

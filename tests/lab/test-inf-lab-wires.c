@@ -251,6 +251,14 @@ test_delay_counts_each_way (void)
         }
     }
   g_assert_cmpint (memcmp (much, back, 1 << 20), ==, 0);
+
+  /* These frames fall due just while the wire works out how long to sleep. */
+  for (double delay_ms = 0.0005; delay_ms < 0.003; delay_ms *= 2)
+    {
+      g_assert_true (inf_lab_delay (lab, "oak", delay_ms, NULL));
+      for (guint i = 0; i < 200; i++)
+        say_and_hear (in[1], out[0], "again\n");
+    }
   for (guint i = 0; i < 2; i++)
     {
       close (ready[i]);

@@ -303,7 +303,6 @@ add_tests (void)
       g_test_add_func ("/large-files/three-minutes-each-way", test_three_minutes_each_way);
       g_test_add_func ("/large-files/twenty-thousand-outputs", test_twenty_thousand_outputs);
       g_test_add_func ("/large-files/five-sparse-gibibytes", test_five_sparse_gibibytes);
-      /* fails now and then, see docs/limits.md */
       g_test_add_func ("/large-files/many-small-outputs", test_many_small_outputs);
       return;
     }

@@ -104,7 +104,8 @@ inf_host_lease_arm_timer (InfHostLease *lease)
     return;
   if (lease->state < INF_HOST_LEASE_STOPPED)
     deadline_us = MIN (deadline_us, inf_meter_host_get_deadline_us (lease->meter));
-  gint64 wait_ms = (MAX (deadline_us - g_get_monotonic_time (), 0) + 999) / 1000;
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
+  gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
   lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
 }
 
