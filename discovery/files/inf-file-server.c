@@ -37,7 +37,6 @@ typedef struct
   InfChunkUpload *chunks;
   InfObjectId id;
   const InfPartialOffer *offer; /* NULL unless this node is still fetching it */
-  gboolean is_fellow;
   gboolean has_joined;
   gboolean is_seated;
   InfSeat seat;
@@ -267,8 +266,7 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
       || !inf_chunk_request_decode (&request, inf_link_incoming_get_header (incoming), error))
     return FALSE;
   served->id = request.object.id;
-  served->is_fellow = request.is_to_fellow;
-  if (served->is_fellow)
+  if (request.is_to_fellow)
     {
       if (!(served->offer = find_offer (self, &request)))
         return refuse_as_missing (error);
@@ -413,18 +411,6 @@ inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, g
         continue;
       served->offer = NULL;
       if (!is_complete)
-        g_ptr_array_remove_index (server->served, i - 1);
-    }
-}
-
-/* Ends what fellows still get of a complete object: its file is about to be a job's to write in. */
-void
-inf_file_server_dismiss_fellows (InfFileServer *server, const InfObjectId *id)
-{
-  for (guint i = server->served->len; i > 0; i--)
-    {
-      const Served *served = server->served->pdata[i - 1];
-      if (served->is_fellow && !served->offer && inf_object_id_equal (&served->id, id))
         g_ptr_array_remove_index (server->served, i - 1);
     }
 }

@@ -40,7 +40,6 @@ void inf_file_server_offer (InfFileServer *server, const InfPartialOffer *offer)
 void inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, guint index);
 void inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer,
                                gboolean is_complete);
-void inf_file_server_dismiss_fellows (InfFileServer *server, const InfObjectId *id);
 
 gboolean inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id,
                                  const InfObjectId *id);

@@ -188,13 +188,6 @@ inf_files_ref_for_client (InfFiles *files, const InfPeerId *client)
   return self;
 }
 
-/* See inf_file_server_dismiss_fellows(). */
-void
-inf_files_dismiss_fellows (InfFiles *files, const InfObjectId *id)
-{
-  inf_file_server_dismiss_fellows (files->context.server, id);
-}
-
 /* See inf_file_server_get_served_us(). */
 gint64
 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id)

@@ -59,7 +59,6 @@ guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObje
 gboolean inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error);
 void inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source);
 void inf_files_make_resumable (InfFiles *files, guint fetch);
-void inf_files_dismiss_fellows (InfFiles *files, const InfObjectId *id);
 
 InfTraffic *inf_files_get_traffic (InfFiles *files);
 gint64 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id);

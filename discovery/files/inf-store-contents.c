@@ -279,26 +279,62 @@ name_without_replacing (const char *temporary, const char *path)
 }
 
 /**
+ * inf_store_begin_sending:
+ * @store: a store
+ * @id: an object, whole or still coming; borrowed until inf_store_end_sending() gets this pointer
+ *
+ * Comes before its file is opened for a peer. The object can still be removed, but not moved out:
+ * the peer would read what its new owner writes.
+ */
+void
+inf_store_begin_sending (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  g_ptr_array_add (store->sending, (gpointer)id);
+}
+
+void
+inf_store_end_sending (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+
+  g_ptr_array_remove_fast (store->sending, (gpointer)id);
+  g_cond_broadcast (&store->sent);
+}
+
+static gboolean
+has_one_pin_locked (InfStore *store, const InfObjectId *id)
+{
+  return GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id)) == 1;
+}
+
+/**
  * inf_store_move_out:
  * @store: a store
  * @id: an object that the caller has pinned once, and still has to let go of
  * @path: a new name on the store's file system
+ * @patience_us: how long to block for peers that it is being sent to
  *
- * Gives the caller the object's very file, where nobody else needs it. Fellows may still be reading
- * it: see inf_files_dismiss_fellows().
+ * Gives the caller the object's very file, where nobody else needs or reads it.
  *
  * Returns: whether it has moved; else nothing has changed, and the caller makes a copy
  */
 gboolean
-inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path)
+inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gint64 patience_us)
 {
+  gint64 deadline_us = g_get_monotonic_time () + patience_us;
   g_autofree char *stored = inf_store_get_path (store, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
   struct stat info;
 
-  if (GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id)) != 1
-      || !g_hash_table_contains (store->verified, id) || lstat (stored, &info) != 0
-      || !S_ISREG (info.st_mode) || info.st_nlink != 1 || !name_without_replacing (stored, path))
+  while (g_ptr_array_find_with_equal_func (store->sending, id, inf_object_id_equal, NULL))
+    if (!has_one_pin_locked (store, id)
+        || !g_cond_wait_until (&store->sent, &store->lock, deadline_us))
+      return FALSE;
+  if (!has_one_pin_locked (store, id) || !g_hash_table_contains (store->verified, id)
+      || lstat (stored, &info) != 0 || !S_ISREG (info.st_mode) || info.st_nlink != 1
+      || !name_without_replacing (stored, path))
     return FALSE;
   inf_store_tell (store, id, FALSE);
   return TRUE;

@@ -16,6 +16,8 @@ struct _InfStore
   GHashTable *pins;     /* InfObjectId → how many need it */
   GHashTable *verified; /* a set of InfObjectId: hashed since this store was opened */
   GPtrArray *grants;    /* of InfStorePins, borrowed: those that peers may fetch */
+  GPtrArray *sending;   /* of InfObjectId, borrowed: one for each upload */
+  GCond sent;           /* one of those has ended */
   InfStoreChanged changed;
   gpointer changed_data;
 };

@@ -99,6 +99,8 @@ inf_store_new (const char *dir, GError **error)
   store->pins = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   store->verified = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   store->grants = g_ptr_array_new ();
+  store->sending = g_ptr_array_new ();
+  g_cond_init (&store->sent);
   empty_tmp (store);
   return store;
 }
@@ -118,6 +120,8 @@ inf_store_unref (InfStore *store)
   g_hash_table_unref (store->pins);
   g_hash_table_unref (store->verified);
   g_ptr_array_unref (store->grants);
+  g_ptr_array_unref (store->sending);
+  g_cond_clear (&store->sent);
   g_mutex_clear (&store->lock);
   g_free (store->dir);
   g_free (store->tmp_dir);

@@ -96,7 +96,10 @@ gboolean inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject 
 gboolean inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error);
 gboolean inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCopy *copy,
                          GError **error);
-gboolean inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path);
+void inf_store_begin_sending (InfStore *store, const InfObjectId *id);
+void inf_store_end_sending (InfStore *store, const InfObjectId *id);
+gboolean inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path,
+                             gint64 patience_us);
 gboolean inf_store_has (InfStore *store, const InfObjectId *id);
 gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,

@@ -15,9 +15,6 @@
  * end of the pipe. */
 
 #define PIPE_SIZE_BYTES (256 * 1024)
-/* What is shorter travels with what is before and after it: of thousands of small files, many at a
- * time. */
-#define SMALL_BYTES (16 * 1024)
 #define BUFFER_SIZE_BYTES (64 * 1024)
 
 struct _InfUpload
@@ -91,50 +88,31 @@ send_number (InfUpload *self, const guint8 *bytes, gsize n_bytes)
   return TRUE;
 }
 
+/* The open file may be the owner's own, and no longer shared, or changed. */
 static gboolean
-send_small_data (InfUpload *self, int from_fd, guint64 offset, guint64 end)
+may_go_on (InfUpload *self)
 {
-  if (!need_room (self, (gsize)(end - offset)))
-    return FALSE;
+  return inf_store_has (self->store, self->sending)
+         && (!self->ends_with_month || inf_traffic_check_month (self->traffic, NULL));
+}
+
+/* Copies: pages that were spliced into the pipe would show what is written into the file later. */
+static gboolean
+send_data (InfUpload *self, int from_fd, guint64 offset, guint64 end)
+{
   while (offset < end)
     {
+      if (self->n_buffered == BUFFER_SIZE_BYTES && !(flush (self) && may_go_on (self)))
+        return FALSE;
       gssize n
-          = pread (from_fd, self->buffer + self->n_buffered, (gsize)(end - offset), (off_t)offset);
+          = pread (from_fd, self->buffer + self->n_buffered,
+                   (gsize)MIN (end - offset, BUFFER_SIZE_BYTES - self->n_buffered), (off_t)offset);
       if (n < 0 && errno == EINTR)
         continue;
       if (n <= 0)
         return FALSE;
       self->n_buffered += (gsize)n;
       offset += (guint64)n;
-    }
-  return TRUE;
-}
-
-/* The kernel moves the pages itself. */
-static gboolean
-send_data (InfUpload *self, int from_fd, guint64 begin, guint64 end)
-{
-  off_t offset = (off_t)begin;
-
-  if (end - begin < SMALL_BYTES)
-    return send_small_data (self, from_fd, begin, end);
-  if (!flush (self))
-    return FALSE;
-  while ((guint64)offset < end)
-    {
-      /* the open file may be the owner's own, and no longer shared, or changed */
-      if (!inf_store_has (self->store, self->sending)
-          || (self->ends_with_month && !inf_traffic_check_month (self->traffic, NULL)))
-        return FALSE;
-      gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_UP);
-      gssize n = splice (from_fd, &offset, self->fd, NULL,
-                         (gsize)MIN (end - (guint64)offset, portion), SPLICE_F_MORE);
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n <= 0)
-        return FALSE;
-      note_movement (self);
-      inf_traffic_pace (self->traffic, INF_TRAFFIC_UP, (gsize)n);
     }
   return TRUE;
 }
@@ -166,12 +144,12 @@ send_framed (InfUpload *self, int from_fd, guint64 size_bytes)
 }
 
 static gboolean
-send_object (InfUpload *self, const InfObjectId *id)
+send_object (InfUpload *self)
 {
   guint8 head[INF_OBJECT_STREAM_HEAD_BYTES];
   g_autoptr (GError) error = NULL;
   guint64 size_bytes;
-  int fd = inf_store_open_unchecked (self->store, id, &size_bytes, &error);
+  int fd = inf_store_open_unchecked (self->store, self->sending, &size_bytes, &error);
 
   if (fd < 0)
     {
@@ -181,7 +159,6 @@ send_object (InfUpload *self, const InfObjectId *id)
       inf_object_stream_write_missing (head);
       return send_number (self, head, sizeof head);
     }
-  self->sending = id;
   gboolean is_sent
       = self->is_bare ? send_data (self, fd, 0, size_bytes) : send_framed (self, fd, size_bytes);
   close (fd);
@@ -214,7 +191,12 @@ upload_in_thread (gpointer data)
   sigaddset (&broken_pipe, SIGPIPE);
   pthread_sigmask (SIG_BLOCK, &broken_pipe, NULL);
   for (guint i = 0; i < self->ids->len && is_sent; i++)
-    is_sent = send_object (self, &g_array_index (self->ids, InfObjectId, i));
+    {
+      self->sending = &g_array_index (self->ids, InfObjectId, i);
+      inf_store_begin_sending (self->store, self->sending);
+      is_sent = send_object (self);
+      inf_store_end_sending (self->store, self->sending);
+    }
   if (is_sent)
     flush (self);
   close (self->fd);

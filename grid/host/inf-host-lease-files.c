@@ -320,26 +320,6 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
     fetch (staging);
 }
 
-static void
-dismiss_fellows (InfHostLease *self, const InfJobObject *object)
-{
-  InfObjectId id;
-
-  memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  inf_files_dismiss_fellows (self->context->files, &id);
-}
-
-/* Before the program starts. Other hosts have read from the very files that it may write in. */
-void
-inf_host_lease_stop_passing_on (InfHostLease *lease)
-{
-  const GPtrArray *files = lease->prepare.files->files;
-
-  dismiss_fellows (lease, &lease->prepare.program);
-  for (guint i = 0; i < files->len; i++)
-    dismiss_fellows (lease, &((const InfListedFile *)files->pdata[i])->object);
-}
-
 typedef struct
 {
   InfHostLease *lease;

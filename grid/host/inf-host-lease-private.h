@@ -74,7 +74,6 @@ InfSandbox *inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *
 void inf_host_lease_close_internet (InfHostLease *lease);
 
 /* inf-host-lease-files.c */
-void inf_host_lease_stop_passing_on (InfHostLease *lease);
 void inf_host_lease_drop_files (InfHostLease *lease);
 guint64 inf_host_lease_count_files (const InfLeasePrepare *prepare);
 

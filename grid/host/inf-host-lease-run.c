@@ -397,7 +397,6 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  inf_host_lease_stop_passing_on (lease);
   if (!start_daemon (lease, argv, incoming, &error))
     {
       inf_link_incoming_reject (incoming, error);

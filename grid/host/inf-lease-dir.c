@@ -27,6 +27,11 @@
  * What a job leaves in its directory is not trusted: names, depth, number and kinds of files are
  * looked at without following links. */
 
+/* Hosts that still fetch an input from this one are waited for as long as a slow copy would take.
+ * The job can't start without them anyway. */
+#define COPIED_BYTES_PER_US 100
+#define MAX_PATIENCE_US (5 * G_USEC_PER_SEC)
+
 struct _InfLeaseDir
 {
   char *path;
@@ -110,13 +115,14 @@ static gboolean
 place_object (InfStore *store, const InfJobObject *object, const char *path, mode_t mode,
               InfCopy *copy, GError **error)
 {
+  gint64 patience_us = (gint64)MIN (object->size_bytes / COPIED_BYTES_PER_US, MAX_PATIENCE_US);
   InfObjectId id;
   guint64 size;
 
   memcpy (id.bytes, object->sha256, sizeof id.bytes);
   /* Not programs: none starts while a thread of the swarm still has it open for writing. */
   if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
-      && inf_store_move_out (store, &id, path))
+      && inf_store_move_out (store, &id, path, patience_us))
     {
       if (chmod (path, mode) == 0)
         return inf_copy_advance (copy, object->size_bytes, error);

@@ -43,6 +43,7 @@ upload_clear (gpointer data)
       close (fds[i]);
   g_mutex_clear (&self->lock);
   g_byte_array_unref (self->outbox);
+  inf_store_end_sending (self->spec.store, &self->spec.object.id);
   inf_store_unref (self->spec.store);
   inf_traffic_unref (self->spec.traffic);
 }
@@ -151,7 +152,7 @@ send_chunk (InfChunkUpload *self, guint index)
     }
 }
 
-/* The open file may be the owner's own, and no longer shared; or have moved into a job's folder. */
+/* The open file may be the owner's own, and no longer shared, or changed. */
 static gboolean
 is_still_the_object (InfChunkUpload *self)
 {
@@ -227,6 +228,7 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
 
   self->spec = *spec;
   inf_store_ref (spec->store);
+  inf_store_begin_sending (spec->store, &self->spec.object.id);
   inf_traffic_ref (spec->traffic);
   g_mutex_init (&self->lock);
   self->outbox = g_byte_array_new ();

@@ -94,10 +94,10 @@ test_moves_out_only_what_nobody_else_needs (Fixture *fixture, gconstpointer data
 
   g_assert_true (inf_store_add_file (fixture->store, fixture->file, NULL, &id, NULL, NULL));
   inf_store_pin (fixture->store, &id);
-  g_assert_false (inf_store_move_out (fixture->store, &id, path));
+  g_assert_false (inf_store_move_out (fixture->store, &id, path, 0));
   inf_store_unpin (fixture->store, &id);
-  g_assert_false (inf_store_move_out (fixture->store, &id, fixture->file));
-  g_assert_true (inf_store_move_out (fixture->store, &id, path));
+  g_assert_false (inf_store_move_out (fixture->store, &id, fixture->file, 0));
+  g_assert_true (inf_store_move_out (fixture->store, &id, path, 0));
   g_assert_false (inf_store_has (fixture->store, &id));
   inf_store_unpin (fixture->store, &id);
   g_assert_true (g_file_test (path, G_FILE_TEST_IS_REGULAR));

@@ -2,6 +2,7 @@
 #include "common/inf-tree.h"
 #include "discovery/files/inf-files.h"
 #include "discovery/files/inf-store-pins.h"
+#include "discovery/files/inf-upload.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 #include "discovery/files/swarm/inf-partial.h"
 #include "tests/discovery/link/link-fixture.h"
@@ -335,6 +336,65 @@ test_what_is_not_shared_goes_to_grantees_alone (void)
   assert_fails (&peers[1], INF_ERROR_NOT_FOUND);
 }
 
+static gboolean
+move_out (Peer *peer, gint64 patience_us)
+{
+  g_autofree char *path = g_build_filename (dir, "moved", NULL);
+
+  return inf_store_move_out (peer->store, &object.id, path, patience_us);
+}
+
+static gboolean
+has_served (Peer *peer, Peer *other)
+{
+  return inf_files_get_served_us (peer->files, inf_endpoint_get_peer_id (other->node->endpoint))
+         > 0;
+}
+
+static void
+limit_download (Peer *peer, guint64 bytes_s)
+{
+  inf_traffic_set_limits (peer->traffic, &(InfTrafficLimits){ .down_bytes_s = bytes_s });
+}
+
+/* One peer is held back by its own limit, and reads from a holder and from a fellow. */
+static void
+test_what_others_read_is_not_moved (void)
+{
+  Peer *fellow = &peers[1], *slow = &peers[2];
+
+  inf_store_pin (origin->store, &object.id);
+  limit_download (fellow, 100 * 1024);
+  limit_download (slow, 100 * 1024);
+  begin_fetch (fellow, origin);
+  begin_fetch (slow, origin);
+  poll_until (has_served (fellow, slow));
+  limit_download (fellow, 0);
+  assert_arrives (fellow);
+  g_assert_cmpuint (count_moved_mib (slow), <, 12);
+  g_assert_false (move_out (origin, 0));
+  g_assert_false (move_out (fellow, 0));
+  limit_download (slow, 0);
+  assert_arrives (slow);
+  poll_until (move_out (fellow, 0));
+}
+
+static void
+test_what_is_sent_whole_moves_afterwards (void)
+{
+  g_autoptr (GArray) ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
+  guint8 first;
+  int fd;
+
+  inf_store_pin (origin->store, &object.id);
+  g_array_append_val (ids, object.id);
+  inf_upload_unref (inf_upload_start (origin->store, origin->traffic, ids, TRUE, FALSE, &fd, NULL));
+  g_assert_cmpint (read (fd, &first, 1), ==, 1);
+  g_assert_false (move_out (origin, 0));
+  close (fd);
+  g_assert_true (move_out (origin, G_TIME_SPAN_MINUTE));
+}
+
 static void
 answer_with_frame (InfLinkIncoming *incoming, gpointer user_data)
 {
@@ -401,5 +461,9 @@ main (int argc, char **argv)
                         test_a_liar_spoils_nothing_that_came_before, run_case);
   g_test_add_data_func ("/swarm/what-is-removed-is-sent-no-further",
                         test_what_is_removed_is_sent_no_further, run_case);
+  g_test_add_data_func ("/swarm/what-others-read-is-not-moved", test_what_others_read_is_not_moved,
+                        run_case);
+  g_test_add_data_func ("/swarm/what-is-sent-whole-moves-afterwards",
+                        test_what_is_sent_whole_moves_afterwards, run_case);
   return g_test_run ();
 }

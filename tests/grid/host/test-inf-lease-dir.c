@@ -341,6 +341,37 @@ test_a_missing_object_is_told (Fixture *fixture, gconstpointer data)
   g_assert_null (inf_lease_dir_get_program_path (fixture->dir));
 }
 
+static gboolean
+is_stored (Fixture *fixture, const InfJobObject *object)
+{
+  InfObjectId id;
+
+  memcpy (id.bytes, object->sha256, sizeof id.bytes);
+  return inf_store_has (fixture->store, &id);
+}
+
+static void
+test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *text = g_strnfill (5 << 20, 'x');
+  g_auto (InfLeasePrepare) prepare = { 0 };
+
+  inf_lease_prepare_init (&prepare);
+  prepare.program_kind = INF_PROGRAM_OWN;
+  prepare.program_name = g_strdup ("solver");
+  prepare.program = store_text (fixture, text);
+  InfListedFile *tool = inf_file_list_add (prepare.files, "tool", INF_LISTED_FILE);
+  tool->object = store_text (fixture, text + 1);
+  tool->mode = 0755;
+  InfListedFile *mesh = inf_file_list_add (prepare.files, "mesh", INF_LISTED_FILE);
+  mesh->object = store_text (fixture, text + 2);
+  mesh->mode = 0644;
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+  g_assert_true (is_stored (fixture, &prepare.program));
+  g_assert_true (is_stored (fixture, &tool->object));
+  g_assert_false (is_stored (fixture, &mesh->object));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -360,6 +391,7 @@ main (int argc, char **argv)
     { "a-file-longer-than-the-disk-is-refused", test_a_file_longer_than_the_disk_is_refused },
     { "an-input-is-an-output-only-when-it-changed",
       test_an_input_is_an_output_only_when_it_changed },
+    { "large-data-moves-and-programs-are-copied", test_large_data_moves_and_programs_are_copied },
     { "a-missing-object-is-told", test_a_missing_object_is_told },
   };
 
