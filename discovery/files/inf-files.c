@@ -11,14 +11,17 @@
 #define TICK_MS 500
 /* Of one fetch at a time: the link stays busy while one of them begins or ends. */
 #define MAX_SWARMS 2
+/* Beyond that, a peer sends again what it has sent for another job. */
+#define MAX_ARRIVED 100000
 
 struct _InfFiles
 {
   GObject parent;
 
-  InfFiles *service;       /* NULL in the service itself; else this fetches for one client */
-  InfPeerId client;        /* that one */
-  GHashTable *clients;     /* InfPeerId → InfFiles, borrowed */
+  InfFiles *service;       /* NULL in the service itself; else this fetches for one peer */
+  InfPeerId peer;          /* that one */
+  GHashTable *arrived;     /* a set of InfObjectId: what that one has sent */
+  GHashTable *peers;       /* InfPeerId → InfFiles, borrowed */
   InfSwarmContext context; /* what it points to is the service's */
   InfFilesOwner owner;
   InfFetchPlan *plan;
@@ -88,9 +91,10 @@ inf_files_finalize (GObject *object)
   g_hash_table_unref (self->sources);
   g_hash_table_unref (self->swarms);
   inf_fetch_plan_free (self->plan);
-  g_hash_table_unref (self->clients);
+  g_hash_table_unref (self->arrived);
+  g_hash_table_unref (self->peers);
   if (self->service)
-    g_hash_table_remove (self->service->clients, &self->client);
+    g_hash_table_remove (self->service->peers, &self->peer);
   else
     clear_service (self);
   g_clear_object (&self->service);
@@ -107,7 +111,8 @@ static void
 inf_files_init (InfFiles *self)
 {
   self->plan = inf_fetch_plan_new ();
-  self->clients = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+  self->arrived = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
+  self->peers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->requests = g_hash_table_new (NULL, NULL);
   self->fetches = g_hash_table_new (NULL, NULL);
   self->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
@@ -162,29 +167,29 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner)
 }
 
 /**
- * inf_files_ref_for_client:
+ * inf_files_ref_for_peer:
  * @files: the service
- * @client: a peer whose job will read what is fetched
+ * @peer: who names what is fetched, and may get to read it: a client its inputs, a host its outputs
  *
- * To know a hash must not be enough to get another job's file. So what a client could not fetch
+ * To know a hash must not be enough to get another job's file. So what that peer could not fetch
  * from this node, it has to send, also when that is here or on its way for somebody else.
  *
- * Returns: (transfer full): for inf_files_fetch_async(); shared by that client's jobs
+ * Returns: (transfer full): for inf_files_fetch_async(); shared by all jobs with that peer
  */
 InfFiles *
-inf_files_ref_for_client (InfFiles *files, const InfPeerId *client)
+inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer)
 {
-  InfFiles *self = g_hash_table_lookup (files->clients, client);
+  InfFiles *self = g_hash_table_lookup (files->peers, peer);
 
   if (self)
     return g_object_ref (self);
   self = g_object_new (INF_TYPE_FILES, NULL);
   self->service = g_object_ref (files);
-  self->client = *client;
+  self->peer = *peer;
   self->owner = files->owner;
   self->context = files->context;
   self->context.user_data = self;
-  g_hash_table_insert (files->clients, &self->client, self);
+  g_hash_table_insert (files->peers, &self->peer, self);
   return self;
 }
 
@@ -199,6 +204,13 @@ InfTraffic *
 inf_files_get_traffic (InfFiles *files)
 {
   return files->context.traffic;
+}
+
+static void
+note_arrival (InfFiles *self, const InfObjectId *id)
+{
+  if (self->service && g_hash_table_size (self->arrived) < MAX_ARRIVED)
+    g_hash_table_add (self->arrived, g_memdup2 (id, sizeof *id));
 }
 
 /* Requests: what the plan asks for */
@@ -238,7 +250,9 @@ finish_request (Request *request)
       const GError *problem = inf_download_get_problem (request->download, i);
       if (problem)
         tell_missed (self, request, i, problem);
-      else if (!inf_fetch_plan_arrived (self->plan, request->id, i))
+      else if (inf_fetch_plan_arrived (self->plan, request->id, i))
+        note_arrival (self, &object->id);
+      else
         inf_store_remove_unneeded (self->context.store, &object->id, NULL);
     }
   /* what this end gave up has its reason in the objects' problems */
@@ -329,7 +343,8 @@ static gboolean
 is_at_hand (InfFiles *self, const InfObjectId *id)
 {
   return inf_store_owns (self->context.store, id)
-         && (!self->service || inf_file_server_admits (self->context.server, &self->client, id));
+         && (!self->service || g_hash_table_contains (self->arrived, id)
+             || inf_file_server_admits (self->context.server, &self->peer, id));
 }
 
 /* Gives the next large objects their turn, in a swarm of their own or in that of another fetch. */
@@ -376,6 +391,8 @@ on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data)
   g_autoptr (GList) fetches = g_hash_table_get_values (self->fetches);
   InfMovement movement;
 
+  if (!error)
+    note_arrival (self, &inf_swarm_get_object (swarm)->id);
   inf_swarm_look (swarm, &movement);
   for (GList *fetch = fetches; fetch; fetch = fetch->next)
     if (g_ptr_array_remove (((Fetch *)fetch->data)->swarms, swarm))

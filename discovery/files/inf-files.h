@@ -50,7 +50,7 @@ typedef struct
 } InfFilesOwner;
 
 InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner);
-InfFiles *inf_files_ref_for_client (InfFiles *files, const InfPeerId *client);
+InfFiles *inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer);
 
 guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
                              guint n_objects, GCancellable *cancellable,

@@ -308,7 +308,7 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
   staging->lease = g_object_ref (lease);
   staging->call = call;
   staging->files
-      = inf_files_ref_for_client (lease->context->files, inf_endpoint_get_peer_id (lease->client));
+      = inf_files_ref_for_peer (lease->context->files, inf_endpoint_get_peer_id (lease->client));
   inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
   lease->staging_began_us = g_get_monotonic_time ();
   lease->disk_bytes = inf_host_lease_count_files (&lease->prepare);

@@ -13,6 +13,7 @@
 typedef struct
 {
   InfStore *store;
+  InfFiles *files;
   InfJobSpec *spec;
   InfLeaseOutputs outputs; /* as the host told them */
   InfFileList *wanted;     /* NULL before */
@@ -26,6 +27,7 @@ collect_free (Collect *collect)
   inf_lease_outputs_clear (&collect->outputs);
   inf_file_list_unref (collect->wanted);
   inf_store_pins_free (collect->pins);
+  g_object_unref (collect->files);
   inf_store_unref (collect->store);
   g_free (collect);
 }
@@ -79,7 +81,7 @@ fetch_wanted (GTask *task)
       if (file->kind == INF_LISTED_FILE)
         add_object (objects, collect->pins, &file->object);
     }
-  inf_files_fetch_async (self->context->files, self->endpoint, (const InfObject *)objects->data,
+  inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data,
                          objects->len, g_task_get_cancellable (task), on_progress, task, on_fetched,
                          g_object_ref (task));
 }
@@ -168,7 +170,7 @@ fetch_list (GTask *task)
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
   add_object (objects, collect->pins, &collect->outputs.list);
-  inf_files_fetch_async (self->context->files, self->endpoint, (const InfObject *)objects->data, 1,
+  inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data, 1,
                          g_task_get_cancellable (task), NULL, NULL, on_list_fetched, task);
 }
 
@@ -214,6 +216,8 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GCance
       = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_OUTPUTS_ASKED);
 
   collect->store = inf_store_ref (client->context->store);
+  collect->files = inf_files_ref_for_peer (client->context->files,
+                                           inf_endpoint_get_peer_id (client->endpoint));
   collect->pins = inf_store_pins_new (collect->store);
   collect->spec = inf_job_spec_ref (spec);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);

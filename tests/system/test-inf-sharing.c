@@ -231,11 +231,10 @@ test_hosts_stage_each_other (void)
       "read month bytes < $INFINITY_HOME/traffic; test $bytes -lt $((3 * $(stat -c %s numbers)))");
 }
 
-/* oak shares the numbers, and does what fixture/grid-garble.c says. */
-static Grid *
-start_with_garbler (guint n_hosts)
+/* From now on oak does what fixture/grid-garble.c says. */
+static void
+make_garbler (Grid *grid)
 {
-  Grid *grid = grid_start (n_hosts);
   g_autofree char *module = grid_built ("tests/system/grid-garble.so");
   g_autofree char *infinity = grid_built ("cli/infinity");
   g_autofree char *script = g_strdup_printf (
@@ -246,8 +245,33 @@ start_with_garbler (guint n_hosts)
   grid_await_node_gone (grid, "oak");
   shell (grid, "oak", script);
   grid_await_peers (grid);
+}
+
+static Grid *
+start_with_garbler (guint n_hosts)
+{
+  Grid *grid = grid_start (n_hosts);
+
+  make_garbler (grid);
   share_numbers (grid);
   return grid;
+}
+
+/* elm's letter to ash lies in elm's store. oak lists an output of that hash, and can't send it. */
+static void
+test_a_host_gets_nothing_for_a_hash_alone (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  make_garbler (grid);
+  shell (grid, "oak", "touch lie");
+  shell (grid, "elm", "seq 1000000 > letter");
+  InfLabProcess *send = grid_spawn (grid, "elm", "send", "send", "/tmp/letter", "ash", NULL);
+  grid_poll (has_transfer, &(Expected){ grid, "ash", "offered" }, GRID_TIMEOUT_MS, "an offer");
+  grid_refused (grid, 125, "something other than", "elm", "run", "--wait", "--host", "oak", "--",
+                "/bin/sh", "-c", "seq 1000000 > loot", NULL);
+  grid_must (grid, "ash", "files", "cancel", "1", NULL);
+  grid_await_exit (send);
 }
 
 static void
@@ -305,6 +329,8 @@ add_tests (void)
   g_test_add_func ("/sharing/a-receiver-is-asked", test_a_receiver_is_asked);
   g_test_add_func ("/sharing/a-chunk-is-damaged-in-flight", test_a_chunk_is_damaged_in_flight);
   g_test_add_func ("/sharing/a-holder-lies", test_a_holder_lies);
+  g_test_add_func ("/sharing/a-host-gets-nothing-for-a-hash-alone",
+                   test_a_host_gets_nothing_for_a_hash_alone);
   g_test_add_func ("/sharing/two-fetch-from-each-other", test_two_fetch_from_each_other);
   g_test_add_func ("/sharing/hosts-stage-each-other", test_hosts_stage_each_other);
 }

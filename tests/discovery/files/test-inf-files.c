@@ -217,7 +217,7 @@ fetch_for_client (Fixture *fixture, const InfObject *object)
 {
   InfEndpoint *client = fixture->sender->endpoint;
   g_autoptr (InfFiles) files
-      = inf_files_ref_for_client (fixture->files, inf_endpoint_get_peer_id (client));
+      = inf_files_ref_for_peer (fixture->files, inf_endpoint_get_peer_id (client));
   g_autoptr (GAsyncResult) result = NULL;
 
   inf_files_fetch_async (files, client, object, 1, NULL, NULL, NULL, on_result, &result);
@@ -239,6 +239,25 @@ test_a_client_gets_nothing_for_a_hash_alone (Fixture *fixture, gconstpointer dat
       g_assert_true (inf_store_add_bytes (fixture->receiver_store, secret, &object.id, NULL));
       g_assert_false (fetch_for_client (fixture, &object));
       add_to_sender (fixture, g_bytes_get_data (secret, NULL), sizes[i]);
+      g_assert_true (fetch_for_client (fixture, &object));
+    }
+}
+
+static void
+test_a_client_sends_once_for_jobs_that_overlap (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfFiles) served = serve (fixture);
+  g_autoptr (InfFiles) of_first_job = inf_files_ref_for_peer (
+      fixture->files, inf_endpoint_get_peer_id (fixture->sender->endpoint));
+  const gsize sizes[] = { 100, 5 << 20 };
+
+  for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
+    {
+      g_autofree char *input = g_strnfill (sizes[i], 'i');
+      const InfObject object = { add_to_sender (fixture, input, sizes[i]), sizes[i] };
+
+      g_assert_true (fetch_for_client (fixture, &object));
+      inf_store_unpin (fixture->sender_store, &object.id);
       g_assert_true (fetch_for_client (fixture, &object));
     }
 }
@@ -527,6 +546,7 @@ main (int argc, char **argv)
     { "holes-stay-holes", test_holes_stay_holes },
     { "two-who-want-one-share-a-transfer", test_two_who_want_one_share_a_transfer },
     { "a-client-gets-nothing-for-a-hash-alone", test_a_client_gets_nothing_for_a_hash_alone },
+    { "a-client-sends-once-for-jobs-that-overlap", test_a_client_sends_once_for_jobs_that_overlap },
     { "one-gives-up-and-the-other-does-not", test_one_gives_up_and_the_other_does_not },
     { "who-comes-after-all-gave-up-begins-anew", test_who_comes_after_all_gave_up_begins_anew },
   };
