@@ -242,17 +242,21 @@ on_upload_changed (gboolean is_over, gpointer user_data)
     }
 }
 
+/* Two submitters may stage one file here at once: a fellow gets what comes from its own. */
 static const InfPartialOffer *
 find_offer (InfFileServer *self, const InfChunkRequest *request)
 {
+  const InfPartialOffer *found = NULL;
+
   for (guint i = 0; i < self->offers->len; i++)
     {
       const InfPartialOffer *offer = self->offers->pdata[i];
       if (inf_object_equal (&offer->object, &request->object)
-          && inf_object_id_equal (&offer->ticket, &request->ticket))
-        return offer;
+          && inf_object_id_equal (&offer->ticket, &request->ticket)
+          && (!found || inf_peer_id_equal (&offer->holder, &request->holder)))
+        found = offer;
     }
-  return NULL;
+  return found;
 }
 
 static gboolean

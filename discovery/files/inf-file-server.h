@@ -21,6 +21,7 @@ typedef gboolean (*InfFileIsShared) (const InfObjectId *id, gpointer user_data);
  * InfPartialOffer:
  * @object: what this node is fetching
  * @ticket: what fellows show for it
+ * @holder: whose chunk list it goes by
  * @fd: its file
  * @is_here: a byte for each chunk, not 0 where it is here
  */
@@ -28,6 +29,7 @@ typedef struct
 {
   InfObject object;
   InfObjectId ticket;
+  InfPeerId holder;
   int fd;
   const guint8 *is_here;
 } InfPartialOffer;

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #define MAX_REQUEST_BYTES 1024
+#define REQUEST_TYPE G_VARIANT_TYPE ("(tayay)")
+#define ADDITION_HOLDER 1
 
 GBytes *
 inf_chunk_request_encode (const InfChunkRequest *request)
@@ -13,9 +15,13 @@ inf_chunk_request_encode (const InfChunkRequest *request)
   GVariant *id = inf_wire_variant_from_data (&request->object.id, sizeof (InfObjectId));
   GVariant *ticket = inf_wire_variant_from_data (&request->ticket,
                                                  request->is_to_fellow ? sizeof (InfObjectId) : 0);
+  GVariant *body = g_variant_new ("(t@ay@ay)", request->object.size_bytes, id, ticket);
 
-  return inf_wire_encode (INF_KIND_CHUNK_REQUEST,
-                          g_variant_new ("(t@ay@ay)", request->object.size_bytes, id, ticket));
+  if (!request->is_to_fellow)
+    return inf_wire_encode (INF_KIND_CHUNK_REQUEST, body);
+  return inf_wire_encode_extended (
+      INF_KIND_CHUNK_REQUEST, body, ADDITION_HOLDER,
+      inf_wire_variant_from_data (&request->holder, sizeof (InfPeerId)));
 }
 
 /**
@@ -27,8 +33,8 @@ inf_chunk_request_encode (const InfChunkRequest *request)
 gboolean
 inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_CHUNK_REQUEST, G_VARIANT_TYPE ("(tayay)"), MAX_REQUEST_BYTES, error);
+  g_autoptr (GVariant) body
+      = inf_wire_decode (bytes, INF_KIND_CHUNK_REQUEST, REQUEST_TYPE, MAX_REQUEST_BYTES, error);
   g_autoptr (GVariant) id = NULL;
   g_autoptr (GVariant) ticket = NULL;
   InfChunkRequest request = { 0 };
@@ -48,6 +54,9 @@ inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **
   g_variant_store (id, &request.object.id);
   if (request.is_to_fellow)
     g_variant_store (ticket, &request.ticket);
+  g_autoptr (GBytes) holder = inf_wire_find_addition (bytes, REQUEST_TYPE, ADDITION_HOLDER);
+  if (holder && g_bytes_get_size (holder) == sizeof request.holder)
+    memcpy (&request.holder, g_bytes_get_data (holder, NULL), sizeof request.holder);
   *ret_request = request;
   return TRUE;
 }

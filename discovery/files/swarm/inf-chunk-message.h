@@ -17,6 +17,7 @@ G_BEGIN_DECLS
  * @is_to_fellow: whether the other side is fetching it too, and is no holder
  * @ticket: for a fellow, the SHA-256 of the chunk list. Only those whom a holder has let in know
  * it, and it shows that both go by the same list.
+ * @holder: for a fellow, who gave that list; zeros where it is not said
  *
  * The header of an `infinity-chunks` channel.
  */
@@ -25,6 +26,7 @@ typedef struct
   InfObject object;
   gboolean is_to_fellow;
   InfObjectId ticket;
+  InfPeerId holder;
 } InfChunkRequest;
 
 GBytes *inf_chunk_request_encode (const InfChunkRequest *request);

@@ -135,7 +135,8 @@ static void
 open_source (Source *source)
 {
   InfSwarm *self = source->swarm;
-  const InfChunkRequest request = { self->object, !source->is_holder, self->offer.ticket };
+  const InfChunkRequest request
+      = { self->object, !source->is_holder, self->offer.ticket, self->offer.holder };
 
   source->download
       = inf_chunk_download_open (self->context->links, self->context->traffic, source->endpoint,
@@ -366,6 +367,7 @@ adopt_list (InfSwarm *self, Source *holder)
   g_clear_pointer (&self->plan, inf_swarm_plan_free);
   g_clear_pointer (&self->list, g_bytes_unref);
   self->list = g_bytes_ref (holder->list);
+  self->offer.holder = *get_peer_id (holder);
   use_disk (self, DISK_PREPARE, holder->data_bytes);
 }
 

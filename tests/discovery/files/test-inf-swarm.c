@@ -395,6 +395,34 @@ test_what_is_sent_whole_moves_afterwards (void)
   g_assert_true (move_out (origin, G_TIME_SPAN_MINUTE));
 }
 
+/* The host's first swarm, for another submitter, gets nowhere. Its second has what a fellow lacks.
+ */
+static void
+test_a_fellow_joins_the_swarm_of_its_own_holder (void)
+{
+  Peer *host = &peers[1], *fellow = &peers[2], *other = &peers[3];
+  g_autoptr (InfFiles) for_other
+      = inf_files_ref_for_peer (host->files, inf_endpoint_get_peer_id (other->node->endpoint));
+  g_autoptr (GCancellable) cancellable = g_cancellable_new ();
+  g_autoptr (GAsyncResult) result = NULL;
+
+  plant (other, content, content);
+  limit_upload (other, 10 * 1024);
+  limit_upload (origin, 10 * 1024);
+  inf_files_fetch_async (for_other, other->node->endpoint, &object, 1, cancellable, NULL, NULL,
+                         on_result, &result);
+  poll_until (inf_traffic_get_month_bytes (other->traffic) > 0);
+  leave_chunks (host, 1, 25);
+  inf_files_make_resumable (host->files, begin_fetch (host, origin));
+  begin_fetch (fellow, origin);
+  poll_until (count_moved_mib (fellow) >= 12);
+  limit_upload (origin, 0);
+  assert_arrives (fellow);
+  assert_arrives (host);
+  g_cancellable_cancel (cancellable);
+  wait_until (result);
+}
+
 static void
 answer_with_frame (InfLinkIncoming *incoming, gpointer user_data)
 {
@@ -465,5 +493,7 @@ main (int argc, char **argv)
                         run_case);
   g_test_add_data_func ("/swarm/what-is-sent-whole-moves-afterwards",
                         test_what_is_sent_whole_moves_afterwards, run_case);
+  g_test_add_data_func ("/swarm/a-fellow-joins-the-swarm-of-its-own-holder",
+                        test_a_fellow_joins_the_swarm_of_its_own_holder, run_case);
   return g_test_run ();
 }
