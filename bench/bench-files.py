@@ -144,11 +144,11 @@ def measure_swarm(mbit, build_dir, _):
     """Whole nodes, from `infinity run` until the job has left the state "staging"."""
     with lab_grid.LabGrid(build_dir, 1 + SWARM_HOSTS) as lab:
         path = os.path.join(lab.directory, "input")
-        with open(path, "wb") as file:
-            file.write(os.urandom(SWARM_MIB << 20))
         shape(lab, mbit)
 
         def stage(n_hosts):
+            with open(path, "wb") as file:  # a new one, which no host has kept
+                file.write(os.urandom(SWARM_MIB << 20))
             run = [lab.infinity, "run", "--nodes", str(n_hosts), "--time-limit", "1m", "--input", path, "/usr/bin/true"]
             return time_lines([lab.command(SENDER, *run)],
                               lambda line: any(state in line for state in ("checking", "launching", "running")))

@@ -339,10 +339,16 @@ stop_request (InfFiles *self, guint id)
 
 /* Fetches: what others here want */
 
+/* Room is counted by the lengths that peers state, so the length has to be right too. */
 static gboolean
-is_at_hand (InfFiles *self, const InfObjectId *id)
+is_at_hand (InfFiles *self, const InfObject *object)
 {
+  const InfObjectId *id = &object->id;
+  InfStoreObject stored;
+
   return inf_store_owns (self->context.store, id)
+         && inf_store_look (self->context.store, id, &stored)
+         && stored.size_bytes == object->size_bytes
          && (!self->service || g_hash_table_contains (self->arrived, id)
              || inf_file_server_admits (self->context.server, &self->peer, id));
 }
@@ -357,7 +363,7 @@ join_swarms (InfFiles *self, Fetch *fetch)
       InfSwarm *swarm = g_hash_table_lookup (self->swarms, &object);
 
       g_array_set_size (fetch->large, fetch->large->len - 1);
-      if (is_at_hand (self, &object.id))
+      if (is_at_hand (self, &object))
         {
           fetch->settled.got_bytes += object.size_bytes;
           continue;
@@ -607,7 +613,7 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       const InfObject *object = &objects[i];
       gboolean is_large = sends_chunks && inf_object_is_chunked (object->size_bytes);
 
-      if (!g_hash_table_add (seen, (gpointer)object) || is_at_hand (files, &object->id))
+      if (!g_hash_table_add (seen, (gpointer)object) || is_at_hand (files, object))
         continue;
       g_array_append_vals (is_large ? fetch->large : small, object, 1);
       fetch->settled.size_bytes += object->size_bytes;

@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-lease-private.h"
 
 #include "common/inf-error.h"
+#include "grid/host/inf-input-cache.h"
 #include "grid/host/inf-live-files.h"
 #include "grid/lease/inf-stored-list.h"
 
@@ -17,7 +18,8 @@ typedef struct
   InfHostLease *lease;
   InfLinkCall *call;
   InfFiles *files;
-  InfCopy *copy; /* into the directory; NULL before */
+  GArray *objects; /* of InfObject: the program and the inputs; NULL before they are known */
+  InfCopy *copy;   /* into the directory; NULL before */
 } Staging;
 
 static void
@@ -26,6 +28,7 @@ staging_free (Staging *staging)
   if (staging->lease->copying == staging->copy)
     staging->lease->copying = NULL;
   inf_copy_unref (staging->copy);
+  g_clear_pointer (&staging->objects, g_array_unref);
   g_object_unref (staging->files);
   g_object_unref (staging->lease);
   g_free (staging);
@@ -116,6 +119,14 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   else
     {
       g_autoptr (GTask) task = g_task_new (NULL, NULL, on_filled, staging);
+      const InfFetchedInputs inputs = {
+        .client = inf_endpoint_get_peer_id (staging->lease->client),
+        .objects = staging->objects,
+        .fetched_bytes = staging->lease->movement.size_bytes,
+        .took_us = g_get_monotonic_time () - staging->lease->staging_began_us,
+      };
+
+      g_signal_emit_by_name (staging->lease, "inputs-fetched", &inputs);
       staging->copy = staging->lease->copying = inf_copy_new ();
       inf_copy_expect (staging->copy, inf_host_lease_count_files (&staging->lease->prepare));
       g_task_set_task_data (task, staging, NULL);
@@ -166,7 +177,7 @@ fetch (Staging *staging)
 {
   InfHostLease *self = staging->lease;
   const InfLeasePrepare *prepare = &self->prepare;
-  g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
+  GArray *objects = staging->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
   if (prepare->program_kind != INF_PROGRAM_INSTALLED)
     add_object (objects, self->staged, &prepare->program);

@@ -38,6 +38,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
  *
  * Signals:
  * `changed`: its state or what it earned
+ * `inputs-fetched` (#InfFetchedInputs): before they go from the store into its directory
  */
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *client,

@@ -3,17 +3,23 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/host/inf-host-lease-private.h"
+#include "grid/host/inf-input-cache.h"
 #include "grid/host/inf-libraries.h"
 #include "grid/host/inf-waiting-clients.h"
 
 #include <glib/gstdio.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 /* Requests of one client that is gone, or of a curious one, must not fill the host: signed leases
  * that nobody used yet are bounded. */
 #define MAX_LEASES 256
 #define MAX_LEASES_OF_ONE_CLIENT 64
+
+/* Kept inputs take a tenth of the free disk at most, and give way as it fills. */
+#define CACHE_SHARE 10
+#define CACHE_REVIEW_S 3
 
 struct _InfLender
 {
@@ -35,6 +41,8 @@ struct _InfLender
   GPtrArray *waiters; /* of GTask: until no lease is left */
   guint patience_timer;
   InfWaitingClients *waiting_clients;
+  InfInputCache *cache;
+  guint cache_timer; /* while it keeps something */
 };
 
 G_DEFINE_FINAL_TYPE (InfLender, inf_lender, G_TYPE_OBJECT)
@@ -54,6 +62,8 @@ inf_lender_finalize (GObject *object)
   InfLender *self = INF_LENDER (object);
 
   g_clear_handle_id (&self->patience_timer, g_source_remove);
+  g_clear_handle_id (&self->cache_timer, g_source_remove);
+  inf_input_cache_free (self->cache);
   g_ptr_array_unref (self->waiters);
   inf_waiting_clients_free (self->waiting_clients);
   g_hash_table_unref (self->leases);
@@ -162,6 +172,58 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
   g_idle_add_once (forget_closed, g_object_ref (self));
 }
 
+static guint64
+count_disk_bytes (InfLender *self)
+{
+  guint64 used_bytes = 0;
+  GHashTableIter iter;
+  gpointer lease;
+
+  g_hash_table_iter_init (&iter, self->leases);
+  while (g_hash_table_iter_next (&iter, NULL, &lease))
+    used_bytes += inf_host_lease_get_disk_bytes (lease);
+  return used_bytes;
+}
+
+static guint64
+measure_cache_room (InfLender *self)
+{
+  guint64 limit_bytes = self->policy.disk_bytes, used_bytes = count_disk_bytes (self);
+  struct statvfs disk;
+
+  if (statvfs (self->context->state_dir, &disk) != 0)
+    return 0;
+  guint64 room_bytes = (guint64)disk.f_bavail * disk.f_frsize / CACHE_SHARE;
+  return limit_bytes == 0 ? room_bytes
+                          : MIN (room_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
+}
+
+static void
+review_cache (gpointer user_data)
+{
+  InfLender *self = user_data;
+  gint64 now_us = g_get_monotonic_time ();
+  GHashTableIter iter;
+  gpointer lease;
+
+  g_clear_handle_id (&self->cache_timer, g_source_remove);
+  g_hash_table_iter_init (&iter, self->leases);
+  while (g_hash_table_iter_next (&iter, NULL, &lease))
+    inf_input_cache_touch (self->cache, inf_endpoint_get_peer_id (INF_HOST_LEASE (lease)->client),
+                           now_us);
+  if (inf_input_cache_trim (self->cache, measure_cache_room (self), now_us))
+    self->cache_timer = g_timeout_add_once (CACHE_REVIEW_S * 1000, review_cache, self);
+}
+
+static void
+on_inputs_fetched (InfHostLease *lease, const InfFetchedInputs *inputs, gpointer user_data)
+{
+  InfLender *self = user_data;
+
+  inf_input_cache_offer (self->cache, inputs, measure_cache_room (self), g_get_monotonic_time ());
+  review_cache (self);
+}
+
 static InfHostState
 current_state (InfLender *self)
 {
@@ -216,6 +278,7 @@ add_lease (InfLender *self, InfLease *lease, const InfLeaseRequest *request,
 
   inf_host_lease_set_internet (held, request->internet, self->policy.internet);
   g_signal_connect_object (held, "changed", G_CALLBACK (on_lease_changed), self, 0);
+  g_signal_connect_object (held, "inputs-fetched", G_CALLBACK (on_inputs_fetched), self, 0);
   g_hash_table_insert (self->leases,
                        g_bytes_new (inf_host_lease_get_id (held), INF_LEASE_ID_SIZE_BYTES), held);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, held);
@@ -352,13 +415,8 @@ static gboolean
 has_room_for (InfLender *self, const InfLeasePrepare *prepare, GError **error)
 {
   guint64 needed_bytes = inf_host_lease_count_files (prepare);
-  guint64 limit_bytes = self->policy.disk_bytes, used_bytes = 0;
-  GHashTableIter iter;
-  gpointer lease;
+  guint64 limit_bytes = self->policy.disk_bytes, used_bytes = count_disk_bytes (self);
 
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    used_bytes += inf_host_lease_get_disk_bytes (lease);
   if (limit_bytes == 0 || (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes))
     return TRUE;
   g_autofree char *needed = g_format_size (needed_bytes);
@@ -648,6 +706,7 @@ inf_lender_new (InfJobContext *context, const char *node_name)
 
   self->context = inf_job_context_ref (context);
   self->node_name = g_strdup (node_name);
+  self->cache = inf_input_cache_new (context->store);
   sweep (self);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
     inf_links_add_method (context->links, methods[i].method, INF_LINK_METHOD_MEMBERS,

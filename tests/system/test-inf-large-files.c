@@ -109,6 +109,35 @@ test_three_minutes_each_way (void)
   there_and_back (160, 8);
 }
 
+static gboolean
+has_no_files (gpointer grid)
+{
+  g_autoptr (JsonNode) files = grid_json (grid, "elm", "files", NULL);
+
+  return json_array_get_length (json_node_get_array (files)) == 0;
+}
+
+/* The second job would wait ten minutes for its input; it finds it, and not as the first left it.
+ */
+static void
+test_slow_inputs_are_sent_once (void)
+{
+  g_autoptr (Grid) grid = start (2);
+  const char *rates[] = { "1M", "10K" };
+
+  write_random (grid, "oak", "input", 6);
+  for (guint i = 0; i < G_N_ELEMENTS (rates); i++)
+    {
+      grid_must (grid, "elm", "host", "set", "--download", rates[i], NULL);
+      grid_must (grid, "oak", "run", "--input", "/tmp/input", "--", "/bin/sh", "-c",
+                 "test -s input && : > input", NULL);
+      grid_await_clean (grid);
+    }
+  g_assert_false (has_no_files (grid));
+  grid_must (grid, "elm", "host", "set", "--disk", "5M", NULL);
+  grid_poll (has_no_files, grid, GRID_TIMEOUT_MS, "kept inputs give way to the owner's limit");
+}
+
 /* @n outputs of 1 KiB over a link of 50 ms: thousands of round trips would take minutes. */
 static void
 collect_small_outputs (guint n)
@@ -304,6 +333,7 @@ add_tests (void)
       g_test_add_func ("/large-files/twenty-thousand-outputs", test_twenty_thousand_outputs);
       g_test_add_func ("/large-files/five-sparse-gibibytes", test_five_sparse_gibibytes);
       g_test_add_func ("/large-files/many-small-outputs", test_many_small_outputs);
+      g_test_add_func ("/large-files/slow-inputs-are-sent-once", test_slow_inputs_are_sent_once);
       return;
     }
   g_test_add_func ("/large-files/movement-is-told", test_movement_is_told);

@@ -259,6 +259,7 @@ test_a_client_sends_once_for_jobs_that_overlap (Fixture *fixture, gconstpointer 
       g_assert_true (fetch_for_client (fixture, &object));
       inf_store_unpin (fixture->sender_store, &object.id);
       g_assert_true (fetch_for_client (fixture, &object));
+      g_assert_false (fetch_for_client (fixture, &(InfObject){ object.id, 1 }));
     }
 }
 
