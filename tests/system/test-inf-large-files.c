@@ -243,6 +243,7 @@ typedef struct
 {
   Grid *grid;
   char *from;
+  gint64 after_bytes;
 } Transfer;
 
 static gboolean
@@ -252,27 +253,31 @@ is_coming (gpointer data)
   g_autoptr (JsonNode) list = grid_json (transfer->grid, "ash", "files", "transfers", NULL);
   JsonObject *found = grid_find (list, "state", "fetching");
 
-  if (!found || json_object_get_int_member (found, "got") == 0)
+  if (!found || json_object_get_int_member (found, "got") <= transfer->after_bytes)
     return FALSE;
   transfer->from = g_strdup (json_object_get_string_member (found, "from"));
   return TRUE;
 }
 
-/* The sender is killed in the middle, and the other one takes over. */
+/* The sender is killed at half of the file. Elm, which hardly sent until then, finishes it. */
 static void
 test_sender_is_killed (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
-  g_autofree char *sha256 = share (grid, 6);
-  Transfer transfer = { grid };
+  g_autofree char *sha256 = share (grid, 12);
+  g_autofree char *check = g_strdup_printf ("sha256sum ~/shared | grep -q %s", sha256);
+  Transfer transfer = { grid, .after_bytes = 6 << 20 };
   InfLabProcess *get;
 
-  set_wire (grid, "oak", 8, 0);
-  set_wire (grid, "elm", 8, 0);
+  set_wire (grid, "oak", 10, 0);
+  grid_must (grid, "elm", "host", "set", "--upload", "20K", NULL);
   get = grid_spawn (grid, "ash", "get", "files", "get", sha256, NULL);
-  grid_poll (is_coming, &transfer, GRID_TIMEOUT_MS, "a file on its way");
-  grid_signal_node (grid, transfer.from, SIGKILL);
+  grid_poll (is_coming, &transfer, GRID_TIMEOUT_MS, "half of a file");
+  g_assert_cmpstr (transfer.from, ==, "oak");
+  grid_signal_node (grid, "oak", SIGKILL);
+  grid_must (grid, "elm", "host", "set", "--upload", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 0);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", check, NULL), ==, 0);
   g_free (transfer.from);
 }
 

@@ -5,9 +5,12 @@
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <linux/fs.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 typedef struct
@@ -84,6 +87,35 @@ test_adding_twice_is_one_object (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_store_has (fixture->store, &first));
   inf_store_unpin (fixture->store, &first);
   g_assert_false (inf_store_has (fixture->store, &first));
+}
+
+static gboolean fakes_clones;
+
+/* Few machines test on Btrfs or XFS. This clone differs from its file, so that a copy shows. */
+int
+ioctl (int fd, unsigned long request, ...)
+{
+  va_list arguments;
+
+  va_start (arguments, request);
+  void *argument = va_arg (arguments, void *);
+  va_end (arguments);
+  if (request == FICLONE && fakes_clones)
+    return pwrite (fd, "clone", 5, 0) == 5 ? 0 : -1;
+  return (int)syscall (SYS_ioctl, fd, request, argument);
+}
+
+static void
+test_a_clone_is_hashed_and_not_written (Fixture *fixture, gconstpointer data)
+{
+  InfObjectId id, expected;
+
+  fakes_clones = TRUE;
+  g_assert_true (inf_store_add_file (fixture->store, fixture->file, NULL, &id, NULL, NULL));
+  fakes_clones = FALSE;
+  inf_sha256_of_data ("clone", 5, expected.bytes);
+  g_assert_true (inf_object_id_equal (&id, &expected));
+  g_assert_true (inf_store_check (fixture->store, &id, NULL, NULL));
 }
 
 static void
@@ -326,6 +358,8 @@ main (int argc, char **argv)
               test_a_linked_file_takes_no_room_twice, tear_down);
   g_test_add ("/store/moves-out-only-what-nobody-else-needs", Fixture, NULL, set_up,
               test_moves_out_only_what_nobody_else_needs, tear_down);
+  g_test_add ("/store/a-clone-is-hashed-and-not-written", Fixture, NULL, set_up,
+              test_a_clone_is_hashed_and_not_written, tear_down);
   g_test_add_func ("/store/request-round-trip", test_request_round_trip);
   return g_test_run ();
 }

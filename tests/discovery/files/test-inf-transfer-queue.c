@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "common/inf-wire.h"
 #include "discovery/files/inf-file-find-message.h"
 #include "discovery/files/inf-file-request-message.h"
 #include "discovery/files/inf-transfer-queue.h"
@@ -467,6 +468,42 @@ assert_no_answer (gboolean is_here, guint64 size_bytes, const char *name)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
+/* @message: (transfer full); its first "?" becomes @byte */
+static GBytes *
+put_byte (GBytes *message, guint8 byte)
+{
+  GByteArray *bytes = g_bytes_unref_to_array (message);
+
+  *(guint8 *)memchr (bytes->data, '?', bytes->len) = byte;
+  return g_byte_array_free_to_bytes (bytes);
+}
+
+static void
+assert_name_passes (const char *name, guint8 byte, gboolean passes)
+{
+  g_autoptr (GBytes) offer = put_byte (inf_file_offer_encode (&(InfObject){ 0 }, name), byte);
+  g_autoptr (GBytes) answer = put_byte (
+      inf_wire_encode (INF_KIND_FILE_FOUND, g_variant_new ("(bts)", TRUE, (guint64)1, name)), byte);
+  InfFileFound found;
+  InfObjectId id;
+
+  g_assert_cmpint (inf_file_offer_decode (&id, &found, offer, NULL), ==, passes);
+  g_assert_cmpint (inf_file_found_decode (&found, answer, NULL), ==, passes);
+}
+
+static void
+test_names_that_leave_the_folder (void)
+{
+  g_autofree char *long_name = g_strnfill (300, '?');
+
+  assert_name_passes ("a?b", '-', TRUE);
+  assert_name_passes ("a?b", '\0', FALSE);
+  assert_name_passes ("a?b", 0xff, FALSE);
+  assert_name_passes ("?etc", '/', FALSE);
+  assert_name_passes (".?", '.', FALSE);
+  assert_name_passes (long_name, 'a', FALSE);
+}
+
 static void
 test_answers_that_can_not_be_true (void)
 {
@@ -500,5 +537,6 @@ main (int argc, char **argv)
   ADD ("refuses-what-can-not-be", test_refuses_what_can_not_be);
   g_test_add_func ("/transfer-queue/answers-that-can-not-be-true",
                    test_answers_that_can_not_be_true);
+  g_test_add_func ("/transfer-queue/names-that-leave-the-folder", test_names_that_leave_the_folder);
   return g_test_run ();
 }

@@ -1,4 +1,6 @@
 #include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/inf-gossip.h"
 
 #include <glib/gstdio.h>
@@ -250,6 +252,34 @@ test_port_that_is_taken_is_named (Fixture *fixture, gconstpointer data)
 }
 
 static void
+count_message (const InfPeerId *from, GBytes *message, gpointer n_heard)
+{
+  ++*(guint *)n_heard;
+}
+
+/* These nodes hear no multicast. One of them is named ten times, to stand for ten supernodes. */
+static void
+test_overfull_multicast_goes_to_each (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *term = g_strnfill (1000, 'x');
+  g_autoptr (GBytes) search = inf_wire_encode (
+      INF_KIND_SEARCH, g_variant_new ("(t^as)", (guint64)1, (const char *[]){ term, NULL }));
+  g_autoptr (GArray) to = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
+  guint n_heard = 0;
+
+  meet (fixture);
+  while (to->len < 10)
+    g_array_append_vals (to, inf_gossip_get_self_id (fixture->nodes[1].gossip), 1);
+  inf_gossip_set_listener (fixture->nodes[1].gossip, count_message, &n_heard);
+  inf_gossip_multicast (fixture->nodes[0].gossip, to, search);
+  for (gint64 end_us = g_get_monotonic_time () + PATIENCE_US; n_heard < to->len;)
+    {
+      g_assert_cmpint (g_get_monotonic_time (), <, end_us);
+      g_main_context_iteration (NULL, TRUE);
+    }
+}
+
+static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
   g_test_add (path, Fixture, NULL, set_up, test, tear_down);
@@ -265,5 +295,6 @@ main (int argc, char **argv)
   add ("/gossip/stopped-node-is-dead-and-comes-back", test_stopped_node_is_dead_and_comes_back);
   add ("/gossip/goodbye-is-heard", test_goodbye_is_heard);
   add ("/gossip/port-that-is-taken-is-named", test_port_that_is_taken_is_named);
+  add ("/gossip/overfull-multicast-goes-to-each", test_overfull_multicast_goes_to_each);
   return g_test_run ();
 }

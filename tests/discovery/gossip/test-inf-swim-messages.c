@@ -109,6 +109,43 @@ test_strangers_are_not_heard (Fixture *f, gconstpointer data)
   g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
 }
 
+static const InfPublicKey *
+look_up_key (guint64 hint, gpointer keypair)
+{
+  return hint == inf_peer_hint (inf_keypair_get_peer_id (keypair))
+             ? inf_keypair_get_public_key (keypair)
+             : NULL;
+}
+
+/* Whether a multicast passes that is sealed with the grid's key and @keypair, in @named's name. */
+static gboolean
+passes_as (Fixture *f, InfKeypair *keypair, InfKeypair *named)
+{
+  InfGrid *grid = inf_membership_get_grid (f->net->founder_membership);
+  g_autoptr (InfKeypair) supernode = inf_keypair_generate ();
+  g_autoptr (InfSealer) receiver = inf_sealer_new (supernode, grid, 1);
+  g_autoptr (GPtrArray) to = g_ptr_array_new ();
+  g_auto (InfOpened) opened = { 0 };
+
+  *(InfPeerId *)inf_keypair_get_peer_id (keypair) = *inf_keypair_get_peer_id (named);
+  g_autoptr (InfSealer) sender = inf_sealer_new (keypair, grid, 1);
+  inf_sealer_learn_session (sender, inf_peer_hint (inf_keypair_get_peer_id (supernode)), 1);
+  g_ptr_array_add (to, (gpointer)inf_keypair_get_public_key (supernode));
+  g_autoptr (GBytes) datagram = inf_sealer_seal_multicast (sender, to, f->message);
+  return inf_sealer_open (receiver, g_bytes_get_data (datagram, NULL), g_bytes_get_size (datagram),
+                          look_up_key, named, &opened);
+}
+
+static void
+test_no_member_asks_as_another (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfKeypair) honest = inf_keypair_generate ();
+  g_autoptr (InfKeypair) forger = inf_keypair_generate ();
+
+  g_assert_true (passes_as (f, honest, honest));
+  g_assert_false (passes_as (f, forger, honest));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/swim-messages/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -119,5 +156,6 @@ main (int argc, char **argv)
   ADD ("to-one", test_one_is_told);
   ADD ("multicast", test_supernodes_hear_multicast);
   ADD ("strangers", test_strangers_are_not_heard);
+  ADD ("forgery", test_no_member_asks_as_another);
   return g_test_run ();
 }
