@@ -183,6 +183,45 @@ def measure_simulated(build_dir, rounds):
             yield rows.Row(f"simulated, {n_hosts} hosts: {what}", "× one", max(values), None, None, reach, values)
 
 
+def measure_outputs(build_dir, _):
+    """The whole of `infinity run`, until the files are in the result."""
+    with lab_grid.LabGrid(build_dir, 2) as lab:
+        lab_grid.run([lab.infinity, "lab", "delay", "--name", lab.name, RECEIVER, "25"])
+        for n_files, reach in ((4096, "<= 10"), (20000, "<= 60")):
+            begin = time.monotonic()
+            lab.on(SENDER, lab.infinity, "run", "--wait", "--", "/bin/sh", "-c", f"head -c {n_files}K /dev/urandom | split -a4 -b1K")
+            yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms away", "s", time.monotonic() - begin, None, None, reach)
+
+
+def measure_deaths(build_dir, _):
+    """Machines lose their power. The one that searches can't hear the one that shares, so it needs a supernode."""
+    with lab_grid.LabGrid(build_dir, 5, policy=["--supernode", "no"]) as lab:
+        first, second, sharer, searcher, _ = lab.hosts
+
+        def control(verb, *hosts):
+            lab_grid.run([lab.infinity, "lab", verb, "--name", lab.name, *hosts])
+
+        def await_search(host, finds):
+            begin = time.monotonic()
+            while bool(lab.on(host, lab.infinity, "files", "search", "--quiet", "passwd")) != finds:
+                if time.monotonic() - begin > 60:
+                    sys.exit(f"a search on {host} gives the same after a minute")
+                time.sleep(0.05)
+            return time.monotonic() - begin
+
+        control("block", sharer, searcher)
+        lab.on(sharer, lab.infinity, "files", "add", "/etc/passwd")
+        await_search(searcher, True)
+        control("kill", first)
+        begin = time.monotonic()
+        lab.on(second, lab.infinity, "host", "set", "--supernode", "yes")
+        await_search(searcher, True)
+        yield rows.Row("a supernode killed: its node's file is found again", "s", time.monotonic() - begin, None, None, "<= 10")
+        control("unblock", sharer, searcher)
+        control("kill", sharer)
+        yield rows.Row("a node killed: its file is gone", "s", await_search(second, False), None, None, "<= 5")
+
+
 def ensure_references(may_install):
     openssh.ensure(may_install)
     packages = ["rsync", "iperf3", "python3-libtorrent"]
@@ -197,7 +236,8 @@ def ensure_references(may_install):
 def main():
     # Nine nodes at 200 Mbit/s fill two cores; on slower wires it is the swarm that is measured.
     parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
-             "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory}
+             "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory,
+             "outputs": measure_outputs, "deaths": measure_deaths}
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install what is measured against where it is missing")
     parser.add_argument("--only", choices=parts, help="one part of the table")
