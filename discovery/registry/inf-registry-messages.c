@@ -173,6 +173,20 @@ inf_search_check_terms (const char *const *terms, GError **error)
   return FALSE;
 }
 
+/**
+ * inf_search_hold_types:
+ *
+ * GLib works out a type's layout anew whenever no value of it is alive: for every datagram.
+ *
+ * Returns: (transfer full): a value that keeps the layouts of questions and answers
+ */
+GVariant *
+inf_search_hold_types (void)
+{
+  return g_variant_ref_sink (
+      g_variant_new_array (G_VARIANT_TYPE ("(" QUESTION_TYPE ANSWER_TYPE ")"), NULL, 0));
+}
+
 GBytes *
 inf_question_encode (guint64 number, const char *const *terms)
 {

@@ -41,6 +41,7 @@ gboolean inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GE
 #define INF_SEARCH_MAX_FOUND 256
 
 gboolean inf_search_check_terms (const char *const *terms, GError **error);
+GVariant *inf_search_hold_types (void);
 
 /* @number tells a search's answers from others'. */
 GBytes *inf_question_encode (guint64 number, const char *const *terms);

@@ -145,6 +145,9 @@ watch_fd (InfGossipSocket *self, int fd, GMainContext *context, GUnixFDSourceFun
 {
   GSource *source = g_unix_fd_source_new (fd, G_IO_IN);
 
+  /* Nothing recurses. But otherwise GLib takes the descriptor out of its set during each callback,
+   * and putting it back wakes the loop for another turn. */
+  g_source_set_can_recurse (source, TRUE);
   g_source_set_callback (source, G_SOURCE_FUNC (callback), data, NULL);
   g_source_attach (source, context);
   g_ptr_array_add (self->sources, source);

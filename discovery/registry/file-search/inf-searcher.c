@@ -23,6 +23,7 @@ struct _InfSearcher
   InfPeerId self;
   GHashTable *searches; /* number → Searching */
   guint64 last_number;
+  GVariant *types;
   GHashTable *deaf; /* set of InfPeerId: supernodes that a multicast has not reached */
 };
 
@@ -248,6 +249,7 @@ inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *regi
   searcher->supernodes = supernodes;
   searcher->registrar = registrar;
   searcher->table = table;
+  searcher->types = inf_search_hold_types ();
   searcher->self = *inf_gossip_get_self_id (gossip);
   searcher->searches = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, searching_free);
   searcher->deaf = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
@@ -291,5 +293,6 @@ inf_searcher_free (InfSearcher *searcher)
   g_object_unref (searcher->gossip);
   g_hash_table_unref (searcher->searches);
   g_hash_table_unref (searcher->deaf);
+  g_variant_unref (searcher->types);
   g_free (searcher);
 }
