@@ -156,6 +156,13 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
                    g_get_prgname (), command->arguments);
       return FALSE;
     }
+  if (n_arguments > 0 && command->max_arguments == 0 && inf_command_is_group (command->name))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "“%s %s” is no command; “infinity help” lists them", command->name,
+                   arguments[0]);
+      return FALSE;
+    }
   if (n_arguments > command->max_arguments)
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "“%s” is one argument too many",

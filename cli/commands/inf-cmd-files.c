@@ -10,6 +10,9 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 #define SHARING_POLL_US (200 * 1000)
 
 static char *opt_name;
@@ -96,6 +99,15 @@ make_path (const char *argument, GError **error)
   return NULL;
 }
 
+static gboolean
+check_not_folder (const char *path, const char *advice, GError **error)
+{
+  if (!g_file_test (path, G_FILE_TEST_IS_DIR))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s is a folder; %s", path, advice);
+  return FALSE;
+}
+
 /* A slash at the end stays: it says that a folder is meant. */
 static char *
 make_target (void)
@@ -157,7 +169,7 @@ run_search (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   status = inf_list_print (
       found_columns, "sha256", found,
-      "Nobody who is here now shares that. A name is found by its beginning, in the same case.",
+      "Nobody who is here now shares that. A name is found by its beginning, without wildcards.",
       error);
   if (has_more && !inf_list_options.is_quiet)
     inf_terminal_message ("There is more than that; look for more of the hash or name.");
@@ -172,7 +184,9 @@ run_add (char **arguments, GError **error)
 
   for (guint i = 0; files && arguments[i]; i++)
     {
-      g_autofree char *path = g_canonicalize_filename (arguments[i], NULL);
+      g_autofree char *path = make_path (arguments[i], error);
+      if (!path || !check_not_folder (path, "“infinity files share” shares what is in it", error))
+        return INF_EXIT_FAILURE;
       g_autoptr (GVariant) answer
           = inf_copy_call (client, files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID),
                            !inf_list_options.is_quiet, error);
@@ -259,11 +273,14 @@ run_send (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = path ? open_files (&client, error) : NULL;
 
-  if (!files)
+  if (!files || !check_not_folder (path, "pack it into one file first", error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Asking %s, where “infinity files transfers” lists the offer and “infinity "
-                        "files accept ID” takes it…",
-                        arguments[1]);
+  if (access (path, R_OK) != 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      return INF_EXIT_FAILURE;
+    }
+  inf_terminal_message ("Asking %s, where “infinity status” shows the offer…", arguments[1]);
   g_autoptr (GVariant) answer
       = inf_copy_call (client, files, "Send",
                        g_variant_new ("(sss)", path, arguments[1], INF_COPY_ID), FALSE, error);
@@ -404,7 +421,9 @@ run_cancel (char **arguments, GError **error)
 static int
 run_save (char **arguments, GError **error)
 {
-  g_autofree char *path = g_canonicalize_filename (arguments[1], NULL);
+  g_autofree char *place = g_canonicalize_filename (arguments[1], NULL);
+  g_autofree char *path = g_build_filename (
+      place, g_file_test (place, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = open_files (&client, error);
   g_autoptr (GVariant) answer = NULL;

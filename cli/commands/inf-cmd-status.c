@@ -193,6 +193,31 @@ print_shortcomings (GVariant *row)
                             *mend ? "; to mend it: " : "", mend);
 }
 
+/* Whoever sends a file waits for an answer. */
+static void
+print_offers (InfClient *client)
+{
+  InfDBusFiles1 *files = inf_client_get_files (client, NULL);
+  g_autoptr (GVariant) transfers = NULL;
+
+  if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &transfers, NULL, NULL))
+    return;
+  for (gsize i = 0; i < g_variant_n_children (transfers); i++)
+    {
+      g_autoptr (GVariant) transfer = g_variant_get_child_value (transfers, i);
+      const char *id = "", *state = "", *name = "", *from = "";
+
+      g_variant_lookup (transfer, "id", "&s", &id);
+      g_variant_lookup (transfer, "state", "&s", &state);
+      g_variant_lookup (transfer, "name", "&s", &name);
+      g_variant_lookup (transfer, "from", "&s", &from);
+      if (g_str_equal (state, "offered"))
+        inf_terminal_message ("%s offers you “%s”: “infinity files accept %s” takes it, “infinity "
+                              "files cancel %s” declines.",
+                              from, name, id, id);
+    }
+}
+
 static int
 run_status (char **arguments, GError **error)
 {
@@ -210,6 +235,7 @@ run_status (char **arguments, GError **error)
   if (!inf_list_options.is_json)
     {
       print_shortcomings (row);
+      print_offers (client);
       inf_port_report_print (inf_client_get_node (client, NULL));
     }
   return INF_EXIT_SUCCESS;

@@ -81,6 +81,13 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
         }
       found = finding->resource;
     }
+  if (!found && findings->len > 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                   "nobody who is here now shares “%s”; did you mean “%s”?", file,
+                   ((InfFinding *)findings->pdata[0])->resource->name);
+      return FALSE;
+    }
   if (!found)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "nobody who is here now shares “%s”",

@@ -42,7 +42,7 @@ static int
 compare_names (gconstpointer a, gconstpointer b, gpointer data)
 {
   const InfResource *one = a, *other = b;
-  int order = strcmp (one->name, other->name);
+  int order = g_ascii_strcasecmp (one->name, other->name);
 
   return order != 0 ? order : compare_ids (a, b, data);
 }
@@ -233,12 +233,6 @@ inf_resource_table_tidy (InfResourceTable *table)
   return !g_queue_is_empty (&table->gone);
 }
 
-static gboolean
-has_name (const InfResource *resource, const char *beginning)
-{
-  return g_str_has_prefix (resource->name, beginning);
-}
-
 /* Adds to @found what follows @first as long as it matches; FALSE where that is more than fits. */
 static gboolean
 collect (InfResourceTable *table, GTree *tree, const InfResource *first,
@@ -280,7 +274,8 @@ inf_resource_table_find (InfResourceTable *table, const char *const *terms, guin
     {
       InfResource first = { .name = terms[i], .address = "" };
       InfObjectId last;
-      if (!collect (table, table->by_name, &first, has_name, terms[i], max_found, found)
+      if (!collect (table, table->by_name, &first, inf_resource_has_name, terms[i], max_found,
+                    found)
           || (inf_hash_range (terms[i], &first.id, &last)
               && !collect (table, table->by_id, &first, inf_resource_has_hash, terms[i], max_found,
                            found)))

@@ -113,6 +113,19 @@ inf_resource_has_hash (const InfResource *resource, const char *digits)
 }
 
 /**
+ * inf_resource_has_name:
+ * @resource: a resource
+ * @beginning: what somebody looks for
+ *
+ * Returns: whether its name begins so, whatever the case of the letters A to Z
+ */
+gboolean
+inf_resource_has_name (const InfResource *resource, const char *beginning)
+{
+  return g_ascii_strncasecmp (resource->name, beginning, strlen (beginning)) == 0;
+}
+
+/**
  * inf_resource_matches:
  * @resource: a resource
  * @term: what somebody looks for, not empty
@@ -122,5 +135,5 @@ inf_resource_has_hash (const InfResource *resource, const char *digits)
 gboolean
 inf_resource_matches (const InfResource *resource, const char *term)
 {
-  return g_str_has_prefix (resource->name, term) || inf_resource_has_hash (resource, term);
+  return inf_resource_has_name (resource, term) || inf_resource_has_hash (resource, term);
 }

@@ -34,6 +34,7 @@ InfResource *inf_resource_ref (InfResource *resource);
 void inf_resource_unref (InfResource *resource);
 
 gboolean inf_resource_has_hash (const InfResource *resource, const char *digits);
+gboolean inf_resource_has_name (const InfResource *resource, const char *beginning);
 gboolean inf_resource_matches (const InfResource *resource, const char *term);
 gboolean inf_resource_address_is_valid (const char *address);
 gboolean inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_last);

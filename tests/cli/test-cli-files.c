@@ -69,6 +69,12 @@ test_simple_commands (Fixture *fixture, gconstpointer data)
   cancel = inf_cli_run (fixture->dir, "files", "cancel", "7", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "CancelTransfer 7"));
   g_assert_cmpint (add->status + save->status + drop->status + cancel->status, ==, 0);
+  g_autoptr (InfCliRun) into = inf_cli_run (fixture->dir, "files", "save", "n", "/tmp", NULL);
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Save ('n', '/tmp/n', 'copy')"));
+  g_autoptr (InfCliRun) folder = inf_cli_run (fixture->dir, "files", "add", "/tmp", NULL);
+  inf_cli_assert_contains (folder->err->str, "files share");
+  g_autoptr (InfCliRun) unknown = inf_cli_run (fixture->dir, "files", "rm", "n", NULL);
+  inf_cli_assert_contains (unknown->err->str, "“files rm” is no command");
 }
 
 static void

@@ -102,6 +102,7 @@ test_another_supernode_knows (void)
   grid_must (grid, "fir", "files", "get", "--to", "/tmp/got.txt", "numbers.txt", NULL);
   g_autofree char *got = grid_read (grid, "fir", "got.txt");
   g_assert_cmpstr (got, ==, "numbers.txt");
+  grid_refused (grid, 1, "did you mean “numbers.txt”", "fir", "files", "get", "Numb", NULL);
 }
 
 static void

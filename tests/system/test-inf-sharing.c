@@ -198,6 +198,7 @@ test_a_receiver_is_asked (void)
   send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   await_found (grid, "letter", -1);
+  grid_refused (grid, 0, "files accept 2", "elm", "status", NULL);
   grid_refused (grid, 1, "can't write in", "elm", "files", "accept", "--to", "/tmp/nowhere/", "2",
                 NULL);
   grid_must (grid, "elm", "files", "accept", "2", NULL);

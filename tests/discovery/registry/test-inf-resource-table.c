@@ -55,7 +55,7 @@ test_finds_beginnings (void)
   g_assert_cmpuint (count (table, "abc"), ==, 0); /* too short for a hash */
   g_assert_cmpuint (count (table, "thesis"), ==, 2);
   g_assert_cmpuint (count (table, "thesis.pdf"), ==, 1);
-  g_assert_cmpuint (count (table, "Thesis"), ==, 0);
+  g_assert_cmpuint (count (table, "Thesis"), ==, 2);
   g_assert_cmpuint (count (table, "1234"), ==, 1);
 }
 
