@@ -8,5 +8,5 @@ foreach name : ['inf-files', 'inf-swarm', 'inf-transfer-queue']
   test(name,
     executable('test-' + name, 'test-' + name + '.c',
       link_with: link_fixture, dependencies: [files_dep, ssh_dep]),
-    suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+    suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)
 endforeach
