@@ -243,6 +243,27 @@ inf_host_lease_is_client (InfHostLease *lease, const InfPeerId *peer_id)
   return inf_peer_id_equal (inf_endpoint_get_peer_id (lease->client), peer_id);
 }
 
+/**
+ * inf_host_lease_runs_with:
+ *
+ * Returns: whether @lease runs the job @job_id, and @peer_id takes part in that
+ */
+gboolean
+inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPeerId *peer_id)
+{
+  if (lease->state != INF_HOST_LEASE_RUNNING
+      || memcmp (lease->prepare.job_id, job_id, sizeof lease->prepare.job_id) != 0)
+    return FALSE;
+  for (guint i = 0; i < lease->prepare.participants->len; i++)
+    {
+      const InfLeaseParticipant *each = lease->prepare.participants->pdata[i];
+
+      if (inf_peer_id_equal (&each->peer_id, peer_id))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
@@ -338,14 +359,37 @@ on_grace_over (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+/* A host that can't be asked is not waited for, so an error is as good as an answer. */
 static void
-on_terminated_for_owner (GObject *source, GAsyncResult *result, gpointer user_data)
+on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) self = user_data;
 
-  inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
-  if (!self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
+  if (--self->n_saving == 0 && !self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
+}
+
+/* The ranks on the other hosts end with those here, and a checkpoint takes them all. */
+static void
+terminate_on_all_hosts (InfHostLease *self)
+{
+  const InfLeasePrepare *prepare = &self->prepare;
+  g_autoptr (GBytes) notice = inf_lease_ref_encode (prepare->job_id, INF_KIND_LEASE_NOTICE);
+
+  self->n_saving = 1;
+  for (guint i = 0; self->state == INF_HOST_LEASE_RUNNING && i < prepare->participants->len; i++)
+    {
+      const InfLeaseParticipant *other = prepare->participants->pdata[i];
+
+      if (other->index == prepare->own_index || other->index == INF_SANDBOX_LAUNCHER_INDEX)
+        continue;
+      g_autoptr (InfEndpoint) endpoint
+          = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      self->n_saving++;
+      inf_links_call_async (self->context->links, endpoint, INF_METHOD_LEASE_NOTICE, notice, 0,
+                            self->cancellable, on_host_saved, g_object_ref (self));
+    }
+  inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (self));
 }
 
 /**
@@ -358,7 +402,7 @@ on_terminated_for_owner (GObject *source, GAsyncResult *result, gpointer user_da
  * @user_data: for @callback; finish with inf_host_lease_end_finish()
  *
  * Ends it like inf_host_lease_end_async(), but a program that handles SIGTERM has time to
- * write down how far it is.
+ * write down how far it is, on all of its hosts.
  */
 void
 inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
@@ -373,7 +417,7 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
     }
   g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
   if (lease->grace_timer == 0)
-    inf_sandbox_terminate_async (lease->sandbox, on_terminated_for_owner, g_object_ref (lease));
+    terminate_on_all_hosts (lease);
   else if (lease->grace_end_us <= end_us)
     return;
   if (!lease->end_reason)

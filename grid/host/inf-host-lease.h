@@ -61,6 +61,8 @@ gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);
 void inf_host_lease_client_gone (InfHostLease *lease);
 gboolean inf_host_lease_is_collecting (InfHostLease *lease);
+gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,
+                                   const InfPeerId *peer_id);
 gboolean inf_host_lease_is_client (InfHostLease *lease, const InfPeerId *peer_id);
 
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,

@@ -488,6 +488,28 @@ on_terminate (InfLinkCall *call, gpointer user_data)
 }
 
 static void
+on_notice (InfLinkCall *call, gpointer user_data)
+{
+  g_autoptr (GPtrArray) leases = inf_lender_list (user_data);
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_lease_ref_decode (job_id, inf_link_call_get_request (call), INF_KIND_LEASE_NOTICE,
+                             &error))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  for (guint i = 0; i < leases->len; i++)
+    if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_link_call_get_peer_id (call)))
+      {
+        inf_host_lease_terminate (leases->pdata[i], call);
+        return;
+      }
+  inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "no such job runs here with you");
+}
+
+static void
 on_look (InfLinkCall *call, gpointer user_data)
 {
   g_auto (InfLeaseLook) look = { 0 };
@@ -701,6 +723,7 @@ inf_lender_new (InfJobContext *context, const char *node_name)
     { INF_METHOD_LEASE_CLOSE, on_close },       { INF_METHOD_LEASE_RELEASE, on_release },
     { INF_METHOD_LEASE_MOVED, on_moved_asked }, { INF_METHOD_LEASE_TERMINATE, on_terminate },
     { INF_METHOD_LEASE_LOOK, on_look },         { INF_METHOD_SLOTS_WAIT, on_wait },
+    { INF_METHOD_LEASE_NOTICE, on_notice },
   };
   InfLender *self = g_object_new (INF_TYPE_LENDER, NULL);
 

@@ -25,6 +25,9 @@
 #define INF_METHOD_LEASE_RELEASE                                                                   \
   "lease.release" /* ref: a job id; every lease of it that is unused */
 
+/* From a host that is taken back to the job's other hosts: as lease.terminate, with a job id. */
+#define INF_METHOD_LEASE_NOTICE "lease.notice"
+
 /* Promises nothing, and so does not wait for the disk as the others do. */
 #define INF_METHOD_SLOTS_WAIT "slots.wait" /* InfSlotWish → InfSlotOffer */
 
@@ -47,6 +50,7 @@
 #define INF_KIND_LEASE_MOVED 115
 #define INF_KIND_LEASE_TERMINATE 116
 #define INF_KIND_LEASE_LOOK 118
+#define INF_KIND_LEASE_NOTICE 119
 #define INF_KIND_SLOT_WISH 230
 #define INF_KIND_SLOT_OFFER 231
 

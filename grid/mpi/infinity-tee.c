@@ -1,9 +1,12 @@
 /* infinity-tee LOG PROGRAM ARGUMENT…: what Open MPI's daemon on a host starts each rank by.
  *
- * Becomes PROGRAM, whose output goes on to where it went, and a copy of it into LOG, a FIFO that
+ * Runs PROGRAM, whose output goes on to where it went, and a copy of it into LOG, a FIFO that
  * the host's infinityd reads. The copying is done by a process that is no child of PROGRAM's: to
  * the daemon, and to PROGRAM itself, nothing is different. Where LOG can't be had, there is no
  * copy.
+ *
+ * It ends as PROGRAM does, but not after a SIGURG, which says that the job's grace time has begun:
+ * mpiexec would kill the ranks that are still saving as soon as it heard of the first one's end.
  *
  * infinity-tee --alone LOG NAME=VALUE… /PROGRAM ARGUMENT…: where there is no such daemon, this is
  * PROGRAM's parent, and ends with its status as a shell would. */
@@ -16,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -196,9 +200,58 @@ begin_copying (const char *path)
 static int
 become (char **argv)
 {
+  char interpreter[256];
+
   execvp (argv[0], argv);
-  fprintf (stderr, "%s: %s\n", argv[0], strerror (errno));
+  int saved = errno;
+  /* "No such file" is also said of a script that is there */
+  FILE *script = saved == ENOENT ? fopen (argv[0], "r") : NULL;
+  if (!script || fscanf (script, "#! %255[^ \t\n]", interpreter) != 1)
+    fprintf (stderr, "%s: %s\n", argv[0], strerror (saved));
+  else if (strchr (interpreter, '\r'))
+    fprintf (stderr, "%s has Windows line endings: convert it with dos2unix\n", argv[0]);
+  else
+    fprintf (stderr, "%s needs %s, which this host lacks\n", argv[0], interpreter);
+  if (script)
+    fclose (script);
   return EXIT_NOT_RUN;
+}
+
+static volatile sig_atomic_t is_in_grace;
+
+static void
+on_grace (int number)
+{
+  is_in_grace = 1;
+}
+
+static int
+run_rank (char **argv)
+{
+  int status;
+
+  signal (SIGURG, on_grace);
+  signal (SIGCHLD, SIG_DFL);
+  pid_t pid = fork ();
+  if (pid == 0)
+    prctl (PR_SET_PDEATHSIG, SIGKILL);
+  if (pid <= 0)
+    return become (argv);
+  /* What is sent to the process group is for the program, and so are the streams. */
+  for (int number = 1; number < NSIG; number++)
+    if (number != SIGURG && number != SIGCHLD)
+      signal (number, SIG_IGN);
+  closefrom (STDIN_FILENO);
+  if (waitpid (pid, &status, 0) != pid)
+    return EXIT_NOT_RUN;
+  while (is_in_grace)
+    pause ();
+  if (WIFEXITED (status))
+    return WEXITSTATUS (status);
+  prctl (PR_SET_DUMPABLE, 0);
+  signal (WTERMSIG (status), SIG_DFL);
+  raise (WTERMSIG (status));
+  return 128 + WTERMSIG (status);
 }
 
 /* As under Open MPI's daemon, standard output is a terminal, to which programs print lines at once.
@@ -248,5 +301,5 @@ main (int argc, char **argv)
   if (argc > 3 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv[2], argv + 3);
   begin_copying (argv[1]);
-  return become (argv + 2);
+  return run_rank (argv + 2);
 }

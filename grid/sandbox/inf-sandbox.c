@@ -524,7 +524,7 @@ inf_sandbox_start_finish (InfSandbox *self, GAsyncResult *result, GError **error
  * @user_data: for @callback
  *
  * Sends SIGTERM to every process of the program that handles it, so that it can end by itself.
- * Where none does, there is nothing to wait for.
+ * Where none does, there is nothing to wait for. A second call only waits.
  */
 void
 inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpointer user_data)

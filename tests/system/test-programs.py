@@ -101,6 +101,33 @@ def mpi4py_futures(case):
     assert case.compare("-n 1 python3 main.py", r"sum (\d+)", options="-N 2 --slots 2") == ["285"]
 
 
+def checkpoint(case):
+    """On SIGTERM the ranks hand their state to the first, and leave without MPI_Finalize() while that one writes."""
+    case.write("main.py", """import os, signal, time
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+from mpi4py import MPI
+MPI.COMM_WORLD.barrier()
+print("up", flush=True)
+signal.sigwait([signal.SIGTERM])
+state = MPI.COMM_WORLD.allgather(MPI.COMM_WORLD.rank)
+if MPI.COMM_WORLD.rank == 0:
+    time.sleep(4)
+    print(state, file=open("restart", "w"), flush=True)
+os._exit(0)
+""")
+    infinity = case.lab.infinity
+    saved = case.type(f"job=$({infinity} submit -n 4 --input . --to . python3 main.py); "
+                      f"until {infinity} job log $job | grep -q up; do sleep 0.1; done; "
+                      f"{infinity} job cancel $job >&2; cat restart")
+    assert saved == "[0, 1, 2, 3]\n", saved
+
+
+def foreign_scripts(case):
+    for first_line, cause in (("#!/opt/none/python -u", "needs /opt/none/python,"), ("#!/bin/sh\r", "Windows line endings")):
+        case.write("script", first_line + "\n")
+        assert cause in case.type(f"! {case.lab.infinity} run ./script 2>&1")
+
+
 def fortran(case):
     """64 MB on the stack."""
     case.write("field.f90", """program field
@@ -150,6 +177,8 @@ NEEDS = {
     case_folder: ("/bin/sh", "dash"),
     mpi4py_modules: MPI4PY,
     mpi4py_futures: MPI4PY,
+    checkpoint: MPI4PY,
+    foreign_scripts: ("/bin/sh", "dash"),
     fortran: ("/usr/bin/gfortran", "gfortran"),
     java: ("/usr/bin/javac", "default-jdk-headless"),
     r: ("/usr/bin/Rscript", "r-base-core"),

@@ -68,6 +68,7 @@ typedef struct
   int proxy_fd;     /* given away once it is ready */
   pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
   gboolean waits_to_send;
+  gboolean was_signalled;  /* many programs take a second SIGTERM as the order not to save */
   gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
   gint64 gone_us;          /* then: since when nothing of it is left; else 0 */
   gboolean ended;
@@ -227,10 +228,10 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns: how many processes that Open MPI's daemons have started take SIGTERM; it is sent to them
- * where @is_sent */
+/* Returns: how many processes that Open MPI's daemons have started take the signal; it is sent to
+ * them where @is_sent */
 static guint
-count_takers (Helper *helper, gboolean is_sent)
+count_takers (Helper *helper, int number, gboolean is_sent)
 {
   g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
   GHashTableIter iter;
@@ -241,9 +242,9 @@ count_takers (Helper *helper, gboolean is_sent)
   while (g_hash_table_iter_next (&iter, &pid, NULL))
     {
       g_autoptr (GArray) takers
-          = inf_process_tree_find_takers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, SIGTERM);
+          = inf_process_tree_find_takers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, number);
       for (guint i = 0; is_sent && i < takers->len; i++)
-        kill ((pid_t)g_array_index (takers, gint64, i), SIGTERM);
+        kill ((pid_t)g_array_index (takers, gint64, i), number);
       n_takers += takers->len;
     }
   return n_takers;
@@ -262,8 +263,12 @@ handle_terminate (Helper *helper)
 {
   helper->gone_us = 0;
   helper->is_terminating = TRUE;
-  if (count_takers (helper, TRUE) == 0)
+  /* infinity-tee then keeps the end of its rank from mpiexec */
+  count_takers (helper, SIGURG, TRUE);
+  if (count_takers (helper, SIGTERM, !helper->was_signalled) == 0)
     tell_terminated (helper);
+  else
+    helper->was_signalled = TRUE;
 }
 
 static void
@@ -271,7 +276,7 @@ watch_termination (Helper *helper)
 {
   gint64 now_us = g_get_monotonic_time ();
 
-  if (helper->gone_us == 0 && count_takers (helper, FALSE) == 0)
+  if (helper->gone_us == 0 && count_takers (helper, SIGTERM, FALSE) == 0)
     helper->gone_us = now_us;
   if (g_hash_table_size (helper->commands) == 0
       || (helper->gone_us > 0 && now_us - helper->gone_us >= LAST_WORDS_US))
