@@ -8,14 +8,12 @@
 /* The rules of docs/results.md for names: files of several hosts go to one folder, and none hides
  * another or one of Infinity's own. */
 
-#define FROM_PREFIX "from-"
-
 /* Infinity's own names, and those of the folders for other hosts' files, at top level. */
 static gboolean
 is_reserved (const char *path)
 {
   return g_str_equal (path, INF_RESULTS_MANIFEST) || g_str_equal (path, INF_RESULTS_MANIFEST_HASH)
-         || g_str_equal (path, INF_RESULTS_LOG) || g_str_has_prefix (path, FROM_PREFIX)
+         || g_str_equal (path, INF_RESULTS_LOG) || g_str_has_prefix (path, INF_RESULT_PLACE_PREFIX)
          || g_str_has_prefix (path, INF_RESULTS_MANIFEST "/")
          || g_str_has_prefix (path, INF_RESULTS_MANIFEST_HASH "/")
          || g_str_has_prefix (path, INF_RESULTS_LOG "/");
@@ -59,8 +57,8 @@ inf_result_place_choose (const InfManifest *manifest, const InfManifestHost *hos
 
   if (!is_reserved (path) && is_free (manifest, path))
     return g_strdup (path);
-  g_autofree char *below = g_strdup_printf (FROM_PREFIX "%s/%s", name, path);
+  g_autofree char *below = g_strdup_printf (INF_RESULT_PLACE_PREFIX "%s/%s", name, path);
   if (is_free (manifest, below))
     return g_steal_pointer (&below);
-  return g_strdup_printf (FROM_PREFIX "%s-%s/%s", name, short_id, path);
+  return g_strdup_printf (INF_RESULT_PLACE_PREFIX "%s-%s/%s", name, short_id, path);
 }

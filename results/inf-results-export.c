@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "results/inf-result-file.h"
+#include "results/inf-result-place.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,6 +10,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* An output with the path that it is to have. The strings are the manifest's. */
+typedef struct
+{
+  InfManifestOutput output;
+  const char *kept_path;
+} Exported;
 
 static gboolean
 check_no_conflict (GPtrArray *outputs, int to_fd, const char *to_dir, GError **error)
@@ -55,11 +63,13 @@ check_hidden (GPtrArray *outputs, int to_fd, GError **error)
 }
 
 static gboolean
-copy_output (const InfManifestOutput *output, int from_fd, int to_fd, InfCopy *copy, GError **error)
+copy_output (const Exported *exported, int from_fd, int to_fd, InfCopy *copy, GError **error)
 {
+  const InfManifestOutput *output = &exported->output;
+
   if (output->kind != INF_LISTED_FILE)
     return inf_result_file_put (output, -1, to_fd, copy, error);
-  int fd = inf_result_file_open (from_fd, output->path, error);
+  int fd = inf_result_file_open (from_fd, exported->kept_path, error);
   if (fd < 0)
     return FALSE;
   gboolean ok = inf_result_file_put (output, fd, to_fd, copy, error);
@@ -155,14 +165,53 @@ copy_outputs (GPtrArray *outputs, int from_fd, int to_fd, gboolean replace, InfC
   return ok;
 }
 
-/* Returns: (transfer container): the outputs of these names, all of them for %NULL */
+static void
+add_exported (gpointer data, gpointer outputs)
+{
+  const InfManifestOutput *output = data;
+  Exported exported = { *output, output->path };
+
+  g_ptr_array_add (outputs, g_memdup2 (&exported, sizeof exported));
+}
+
+/* A program's "log.txt" makes way for Infinity's in the result's folder, but need not elsewhere.
+ * Those of several hosts stay apart. */
+static void
+restore_name (GPtrArray *outputs, const char *name)
+{
+  InfManifestOutput *found = NULL;
+
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      InfManifestOutput *output = outputs->pdata[i];
+      const char *slash = strchr (output->path, '/');
+
+      if (output->kind != INF_LISTED_FILE || !slash || !g_str_equal (slash + 1, name)
+          || !g_str_has_prefix (output->path, INF_RESULT_PLACE_PREFIX))
+        continue;
+      if (found)
+        return;
+      found = output;
+    }
+  if (found)
+    found->path = strchr (found->path, '/') + 1;
+}
+
+/* Returns: (transfer full) (element-type Exported): the outputs of these names, all of them for
+ * %NULL */
 static GPtrArray *
 choose_outputs (const InfManifest *manifest, const char *const *names, GError **error)
 {
-  g_autoptr (GPtrArray) outputs = g_ptr_array_new ();
+  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
 
   if (!names)
-    return g_ptr_array_ref (manifest->outputs);
+    {
+      g_ptr_array_foreach (manifest->outputs, add_exported, outputs);
+      restore_name (outputs, INF_RESULTS_LOG);
+      restore_name (outputs, INF_RESULTS_MANIFEST);
+      restore_name (outputs, INF_RESULTS_MANIFEST_HASH);
+      return g_steal_pointer (&outputs);
+    }
   for (; *names; names++)
     {
       const InfManifestOutput *output = inf_manifest_find_output (manifest, *names);
@@ -172,7 +221,7 @@ choose_outputs (const InfManifest *manifest, const char *const *names, GError **
                        manifest->job_name, *names);
           return NULL;
         }
-      g_ptr_array_add (outputs, (gpointer)output);
+      add_exported ((gpointer)output, outputs);
     }
   if (outputs->len > 0)
     return g_steal_pointer (&outputs);
