@@ -14,6 +14,7 @@ inf_epilogue_clear (InfEpilogue *self)
   g_free (self->last_words[0]);
   g_free (self->last_words[1]);
   g_free (self->library);
+  g_free (self->node);
   *self = (InfEpilogue){ 0 };
 }
 
@@ -40,7 +41,10 @@ read_mpiexec (InfEpilogue *self, const char *line)
 {
   const char *aborter = find_behind (line, "MPI_ABORT was invoked on rank ");
   const char *process = find_behind (line, "Process name: [");
+  const char *node = strstr (line, " process rank ") ? find_behind (line, " on node ") : NULL;
 
+  if (node && !self->has_rank && !self->node)
+    self->node = g_strndup (node, strcspn (node, " "));
   self->is_aborted = self->is_aborted || aborter;
   if (strstr (line, "has lost communication with a remote daemon"))
     self->has_lost_daemon = TRUE;

@@ -8,6 +8,7 @@ G_BEGIN_DECLS
  * InfEpilogue:
  * @has_rank: whether mpiexec has named the rank that ended the job
  * @rank: that one
+ * @node: (nullable): the address or name of its host, which mpiexec gives after a signal
  * @is_aborted: whether it called MPI_Abort()
  * @has_lost_daemon: whether mpiexec gave up because one of its daemons was gone
  *
@@ -18,6 +19,7 @@ typedef struct
 {
   gboolean has_rank;
   guint rank;
+  char *node;
   gboolean is_aborted;
   gboolean has_lost_daemon;
 

@@ -407,7 +407,7 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
 }
 
 /* Ranks fill one host after the other. Where slots are left free they may not, and processes that
- * were spawned have numbers of their own: then no host is named rather than a wrong one. */
+ * were spawned have numbers of their own: then a host is named only if mpiexec has named it. */
 static const char *
 find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 {
@@ -418,9 +418,11 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
+      g_autofree char *address = inf_sandbox_address_text (host->index);
 
       n_slots += host->slots;
-      if (hosts->len == 1)
+      if (hosts->len == 1 || g_strcmp0 (epilogue->node, address) == 0
+          || g_strcmp0 (epilogue->node, host->name) == 0)
         return host->name;
       if (!name && epilogue->has_rank && epilogue->rank < n_slots)
         name = host->name;
