@@ -229,8 +229,9 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
 
   context = make_context (command);
   words = g_new0 (char *, argc + 1);
+  /* "-np" is mpirun's "-n". A program's arguments are taken from @argv, and so stay as they are. */
   for (int i = 0; i < argc; i++)
-    words[i] = g_strdup (argv[i]);
+    words[i] = g_strdup (command->is_strict && g_str_equal (argv[i], "-np") ? "-n" : argv[i]);
   gboolean is_parsed = g_option_context_parse_strv (context, &words, &error);
   /* GLib leaves the “--” where a word with a dash follows */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)

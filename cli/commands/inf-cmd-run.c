@@ -192,15 +192,16 @@ static int
 report_job (InfJobWatch *watch, GVariant *job)
 {
   int number = inf_job_watch_get_signal (watch);
-  const char *state = "";
+  const char *state = "", *notice = "";
 
+  g_variant_lookup (job, "notice", "&s", &notice);
   g_variant_lookup (job, "state", "&s", &state);
   if (inf_list_options.is_json)
     {
       g_autofree char *json = inf_json_from_variant (job);
       inf_terminal_print (json);
     }
-  if (!inf_list_options.is_quiet || !g_str_equal (state, "done"))
+  if (!inf_list_options.is_quiet || !g_str_equal (state, "done") || *notice)
     {
       g_autofree char *text = inf_job_report_end (job);
       inf_terminal_message ("%s", text);

@@ -199,7 +199,8 @@ append_result (GString *text, GVariant *job)
 {
   const char *path = lookup_text (job, "result");
   const char *copied_to = lookup_text (job, "copied-to");
-  g_autofree char *result = inf_text_make_safe (*copied_to ? copied_to : path);
+  gboolean has_files = has_outputs (path);
+  g_autofree char *result = inf_text_make_safe (*copied_to && has_files ? copied_to : path);
   g_autofree char *notice = inf_text_make_safe (lookup_text (job, "notice"));
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
   g_autofree char *unkept = inf_text_make_safe (lookup_text (job, "unkept"));
@@ -211,7 +212,7 @@ append_result (GString *text, GVariant *job)
                             "\nWhat its hosts sent is still here; to try again, run: "
                             "infinity job keep %s",
                             name);
-  else if (*result && has_outputs (path))
+  else if (*result && has_files)
     g_string_append_printf (text, "\nIts outputs are in %s", result);
   else if (*result)
     g_string_append_printf (text, "\nIt left no files; what it printed is in %s", result);

@@ -498,6 +498,14 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
         }
       if (!parse_ranks (words[2], &ranks, error) || !(program = find_program (words[3], error)))
         return FALSE;
+      if (!strchr (program, '/') && !g_str_equal (program, first))
+        {
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                       "a program after a “:” is given by its path; for the hosts' own, write "
+                       "“/usr/bin/env %s”",
+                       program);
+          return FALSE;
+        }
       words += 4;
       GVariant *args = take_arguments (program, g_str_equal (program, first) ? task : NULL, FALSE,
                                        &words, inputs, error);

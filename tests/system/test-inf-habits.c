@@ -69,6 +69,9 @@ test_several_programs (void)
   assert_prints ("infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
                  "0 master a x\n1 worker a y\n2 worker a y\n");
   assert_prints ("infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
+  assert_prints ("infinity run -q -np 1 ./master -np : -np 1 /usr/bin/env echo 1 | sort",
+                 "0 master -np\n1\n");
+  assert_prints ("infinity run -n 1 ./master : -n 1 echo", "*write “/usr/bin/env echo”*");
   assert_prints ("infinity run ./master worker", "worker is not sent along*");
   assert_prints ("infinity run ./master a : b", "*write “--” before the program*");
 }
@@ -103,10 +106,27 @@ test_data_is_apart_from_the_rest (void)
 }
 
 static void
+test_where_outputs_are (void)
+{
+  write_script ("logger", "echo mine >log.txt; mkfifo queue");
+  assert_prints ("infinity run -q --to logged ./logger; ls logged; cat logged/log.txt",
+                 "*But 1 of the files*\nlog.txt\nmine\n");
+  assert_prints ("infinity run --to empty /bin/true", "*what it printed is in */results/true-1\n");
+}
+
+static void
+test_nobody_listens (void)
+{
+  write_script ("dial", "[ $(hostname) = elm ] && bash -c ': </dev/tcp/fir/5000'; true");
+  assert_prints ("infinity run -q --host elm,fir ./dial", "*connect: Connection refused*");
+}
+
+static void
 test_failures_are_explained (void)
 {
-  assert_prints ("infinity run -q --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
-                 "132\n*rank 1 on ash met an illegal instruction*newer processor*");
+  assert_prints (
+      "infinity run -q -n 2 --slots 2 --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
+      "132\n*rank 1 on ash met an illegal instruction*newer processor*");
   assert_prints ("infinity run /bin/sh -c 'kill -9 $PPID' 2>errors || echo failed", "failed\n");
   assert_prints ("infinity run --host elm,fir $mpi abort 0",
                  "*is done*But rank 1 on fir called MPI_Abort*");
@@ -138,7 +158,7 @@ test_restart_files_come_home (void)
 {
   write_script ("saver", "trap 'echo 7 > restart.1' TERM; echo up; sleep 1000 & wait; wait");
   grid_refused (grid, 1, "5 to 90", "fir", "host", "set", "--grace", "4s", NULL);
-  grid_must (grid, "fir", "host", "set", "--grace", "7s", NULL);
+  grid_must (grid, "fir", "host", "set", "--grace", "6s", NULL);
   g_autoptr (InfLabProcess) run
       = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to", "/tmp/saved",
                     "--restart-files", "restart.*", "/tmp/saver", NULL);
@@ -146,10 +166,33 @@ test_restart_files_come_home (void)
   gint64 paused_us = g_get_monotonic_time ();
   grid_must (grid, "fir", "host", "pause", "--stop", NULL);
   g_assert_cmpint (grid_await_exit (run), ==, 125);
-  g_assert_cmpint (g_get_monotonic_time () - paused_us, >=, 7 * G_USEC_PER_SEC);
+  g_assert_cmpint (g_get_monotonic_time () - paused_us, >=, 6 * G_USEC_PER_SEC);
   g_assert_cmpint (g_get_monotonic_time () - paused_us, <, 30 * G_USEC_PER_SEC);
   assert_prints ("cat saved/restart.1", "7\n");
   grid_must (grid, "fir", "host", "resume", NULL);
+}
+
+/* Rank 0 saves for longer than mpiexec would let it once rank 1 has failed, and it is rank 1's host
+ * that is taken back. */
+static void
+test_all_ranks_may_save (void)
+{
+  write_script ("pair",
+                "[ -e restart ] && exec cp restart resumed\n"
+                "trap '[ $(hostname) = elm ] && sleep 3 && echo 7 >>restart; exit 143' TERM\n"
+                "echo $(hostname) up; sleep 1000 & wait");
+  g_autofree char *job = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to",
+                                      "/tmp/paired", "--restart-files", "restart",
+                                      "--separate-folders", "-t", "1m", "/tmp/pair", NULL);
+  grid_poll_log (grid, "oak", job, "elm up\n");
+  grid_poll_log (grid, "oak", job, "ash up\n");
+  grid_must (grid, "ash", "host", "pause", "--stop", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  assert_prints ("cat paired/resumed", "7\n");
+  /* so that oak is sure to know that it is back */
+  grid_set_hosting (grid, "ash", FALSE);
+  grid_must (grid, "ash", "host", "resume", NULL);
+  grid_set_hosting (grid, "ash", TRUE);
 }
 
 static void
@@ -206,6 +249,9 @@ add_tests (void)
   g_test_add_func ("/habits/data-is-apart", test_data_is_apart_from_the_rest);
   g_test_add_func ("/habits/failures-are-explained", test_failures_are_explained);
   g_test_add_func ("/habits/libraries", test_libraries);
+  g_test_add_func ("/habits/where-outputs-are", test_where_outputs_are);
+  g_test_add_func ("/habits/nobody-listens", test_nobody_listens);
+  g_test_add_func ("/habits/all-ranks-may-save", test_all_ranks_may_save);
   g_test_add_func ("/habits/restart-files-come-home", test_restart_files_come_home);
   g_test_add_func ("/habits/restart-after-a-death", test_restart_after_a_death);
 }
