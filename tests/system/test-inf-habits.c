@@ -172,15 +172,16 @@ test_restart_files_come_home (void)
   grid_must (grid, "fir", "host", "resume", NULL);
 }
 
-/* Rank 0 saves for longer than mpiexec would let it once rank 1 has failed, and it is rank 1's host
- * that is taken back. */
+/* Rank 0 drops its handler and saves for longer than mpiexec would let it once rank 1 has failed,
+ * and it is rank 1's host that is taken back. */
 static void
 test_all_ranks_may_save (void)
 {
-  write_script ("pair",
-                "[ -e restart ] && exec cp restart resumed\n"
-                "trap '[ $(hostname) = elm ] && sleep 3 && echo 7 >>restart; exit 143' TERM\n"
-                "echo $(hostname) up; sleep 1000 & wait");
+  write_script (
+      "pair",
+      "[ -e restart ] && exec cp restart resumed\n"
+      "trap 'trap - TERM; [ $(hostname) = elm ] && sleep 3 && echo 7 >>restart; exit 143' TERM\n"
+      "echo $(hostname) up; sleep 1000 & wait");
   g_autofree char *job = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to",
                                       "/tmp/paired", "--restart-files", "restart",
                                       "--separate-folders", "-t", "1m", "/tmp/pair", NULL);

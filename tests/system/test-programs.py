@@ -63,8 +63,9 @@ def hpcc(case):
 
 
 def mrbayes(case):
-    """With BEAGLE it crashes at its end, under mpirun too."""
+    """With BEAGLE or diagnostics it may crash at its end, under mpirun too. It draws the first trees when it reads the data."""
     case.write("trees.nex", """#NEXUS
+begin mrbayes; set usebeagle=no autoclose=yes seed=7 swapseed=7; end;
 begin data; dimensions ntax=5 nchar=16; format datatype=dna; matrix
 oak ACGTACGTTGCAAGCT
 elm ACGTACGATGCAAGCT
@@ -72,7 +73,7 @@ ash ACCTACGATGGAAGTT
 fir TCCTAGGATGGACGTT
 yew TCCTAGGAAGGACGTA
 ; end;
-begin mrbayes; set usebeagle=no autoclose=yes seed=7 swapseed=7; mcmc ngen=1000 samplefreq=100 nchains=2; end;
+begin mrbayes; mcmc mcmcdiagn=no ngen=1000 samplefreq=100 nchains=2; end;
 """)
     assert len(case.compare(f"-n 4 {MRBAYES} trees.nex", r"^\d+\t-.*", then="cat trees.nex.run?.p")) == 22
 
@@ -104,11 +105,12 @@ def mpi4py_futures(case):
 def checkpoint(case):
     """On SIGTERM the ranks hand their state to the first, and leave without MPI_Finalize() while that one writes."""
     case.write("main.py", """import os, signal, time
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+signal.signal(signal.SIGTERM, lambda number, _: signal.signal(number, signal.SIG_IGN))
 from mpi4py import MPI
 MPI.COMM_WORLD.barrier()
 print("up", flush=True)
-signal.sigwait([signal.SIGTERM])
+while signal.getsignal(signal.SIGTERM) != signal.SIG_IGN:
+    time.sleep(0.05)
 state = MPI.COMM_WORLD.allgather(MPI.COMM_WORLD.rank)
 if MPI.COMM_WORLD.rank == 0:
     time.sleep(4)

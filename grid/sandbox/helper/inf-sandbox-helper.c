@@ -68,7 +68,7 @@ typedef struct
   int proxy_fd;     /* given away once it is ready */
   pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
   gboolean waits_to_send;
-  gboolean was_signalled;  /* many programs take a second SIGTERM as the order not to save */
+  GArray *signalled;       /* of gint64: who got SIGTERM; NULL before */
   gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
   gint64 gone_us;          /* then: since when nothing of it is left; else 0 */
   gboolean ended;
@@ -228,14 +228,14 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns: how many processes that Open MPI's daemons have started take the signal; it is sent to
- * them where @is_sent */
-static guint
-count_takers (Helper *helper, int number, gboolean is_sent)
+/* Returns: (transfer full): the processes below Open MPI's daemons that take the signal; it is sent
+ * to them where @is_sent */
+static GArray *
+find_takers (Helper *helper, int number, gboolean is_sent)
 {
   g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
+  GArray *all = g_array_new (FALSE, FALSE, sizeof (gint64));
   GHashTableIter iter;
-  guint n_takers = 0;
   gpointer pid;
 
   g_hash_table_iter_init (&iter, helper->commands);
@@ -243,11 +243,22 @@ count_takers (Helper *helper, int number, gboolean is_sent)
     {
       g_autoptr (GArray) takers
           = inf_process_tree_find_takers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, number);
-      for (guint i = 0; is_sent && i < takers->len; i++)
-        kill ((pid_t)g_array_index (takers, gint64, i), number);
-      n_takers += takers->len;
+      g_array_append_vals (all, takers->data, takers->len);
     }
-  return n_takers;
+  for (guint i = 0; is_sent && i < all->len; i++)
+    kill ((pid_t)g_array_index (all, gint64, i), number);
+  return all;
+}
+
+/* A process may well give up its handler while it saves. */
+static gboolean
+is_saving (Helper *helper)
+{
+  for (guint i = 0; i < helper->signalled->len; i++)
+    if (kill ((pid_t)g_array_index (helper->signalled, gint64, i), 0) == 0)
+      return TRUE;
+  g_autoptr (GArray) takers = find_takers (helper, SIGTERM, FALSE);
+  return takers->len > 0;
 }
 
 static void
@@ -263,12 +274,15 @@ handle_terminate (Helper *helper)
 {
   helper->gone_us = 0;
   helper->is_terminating = TRUE;
-  /* infinity-tee then keeps the end of its rank from mpiexec */
-  count_takers (helper, SIGURG, TRUE);
-  if (count_takers (helper, SIGTERM, !helper->was_signalled) == 0)
+  /* Many programs take a second SIGTERM as the order not to save. */
+  if (!helper->signalled)
+    {
+      /* infinity-tee then keeps the end of its rank from mpiexec */
+      g_array_unref (find_takers (helper, SIGURG, TRUE));
+      helper->signalled = find_takers (helper, SIGTERM, TRUE);
+    }
+  if (helper->signalled->len == 0)
     tell_terminated (helper);
-  else
-    helper->was_signalled = TRUE;
 }
 
 static void
@@ -276,7 +290,7 @@ watch_termination (Helper *helper)
 {
   gint64 now_us = g_get_monotonic_time ();
 
-  if (helper->gone_us == 0 && count_takers (helper, SIGTERM, FALSE) == 0)
+  if (helper->gone_us == 0 && !is_saving (helper))
     helper->gone_us = now_us;
   if (g_hash_table_size (helper->commands) == 0
       || (helper->gone_us > 0 && now_us - helper->gone_us >= LAST_WORDS_US))
