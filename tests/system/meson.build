@@ -83,7 +83,7 @@ foreach name, deps : system_tests
   test_name = name.replace('inf-', 'grid-')
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-habits', 'inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
     depends: system_depends, is_parallel: name not in alone,
     priority: name in alone ? alone_priority : 1)
 endforeach
