@@ -58,18 +58,31 @@ read_of (InfProcessTree *tree, gint64 pid, const char *name)
   g_autofree char *path = g_strdup_printf ("%s/%" G_GINT64_FORMAT "/%s", tree->proc_dir, pid, name);
   char *text = NULL;
 
-  g_file_get_contents (path, &text, NULL, NULL);
-  return text;
+  return g_file_get_contents (path, &text, NULL, NULL) ? text : NULL;
 }
 
-/**
- * inf_process_tree_read:
- * @proc_dir: "/proc"
- *
- * Returns: (transfer full): the processes that there are
- */
-InfProcessTree *
-inf_process_tree_read (const char *proc_dir)
+static gboolean
+read_stat (InfProcessTree *tree, Process *process)
+{
+  g_autofree char *stat = read_of (tree, process->pid, "stat");
+
+  return stat && inf_process_stat_parse (stat, &process->parent_pid, &process->cpu_ticks);
+}
+
+static gboolean
+read_parent (InfProcessTree *tree, Process *process)
+{
+  g_autofree char *status = read_of (tree, process->pid, "status");
+  const char *line = status ? strstr (status, "\nPPid:") : NULL;
+
+  if (!line)
+    return FALSE;
+  process->parent_pid = g_ascii_strtoll (line + strlen ("\nPPid:"), NULL, 10);
+  return TRUE;
+}
+
+static InfProcessTree *
+read_tree (const char *proc_dir, gboolean (*read_process) (InfProcessTree *, Process *))
 {
   InfProcessTree *tree = g_new0 (InfProcessTree, 1);
   g_autoptr (GDir) dir = g_dir_open (proc_dir, 0, NULL);
@@ -81,16 +94,41 @@ inf_process_tree_read (const char *proc_dir)
   while (dir && (name = g_dir_read_name (dir)))
     {
       Process process = { .pid = g_ascii_strtoll (name, NULL, 10) };
-      if (process.pid <= 0)
-        continue;
-      g_autofree char *stat = read_of (tree, process.pid, "stat");
-      if (!stat || !inf_process_stat_parse (stat, &process.parent_pid, &process.cpu_ticks))
+      if (process.pid <= 0 || !read_process (tree, &process))
         continue;
       g_array_append_val (tree->processes, process);
       g_hash_table_insert (tree->by_pid, GSIZE_TO_POINTER ((gsize)process.pid),
                            GUINT_TO_POINTER (tree->processes->len));
     }
   return tree;
+}
+
+/**
+ * inf_process_tree_read:
+ * @proc_dir: "/proc"
+ *
+ * Waits for processes that are in exec(), which may be waiting for the server of a shared folder.
+ *
+ * Returns: (transfer full): the processes that there are
+ */
+InfProcessTree *
+inf_process_tree_read (const char *proc_dir)
+{
+  return read_tree (proc_dir, read_stat);
+}
+
+/**
+ * inf_process_tree_read_without_times:
+ * @proc_dir: "/proc"
+ *
+ * Waits for no process.
+ *
+ * Returns: (transfer full): the processes that there are, as if they had used no processor time
+ */
+InfProcessTree *
+inf_process_tree_read_without_times (const char *proc_dir)
+{
+  return read_tree (proc_dir, read_parent);
 }
 
 void

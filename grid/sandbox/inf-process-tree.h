@@ -25,6 +25,7 @@ typedef struct
 } InfProcessTotal;
 
 InfProcessTree *inf_process_tree_read (const char *proc_dir);
+InfProcessTree *inf_process_tree_read_without_times (const char *proc_dir);
 void inf_process_tree_free (InfProcessTree *tree);
 GArray *inf_process_tree_find_takers (InfProcessTree *tree, gint64 root_pid, guint depth,
                                       int number);

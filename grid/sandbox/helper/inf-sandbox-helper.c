@@ -233,7 +233,7 @@ handle_kill (Helper *helper, GVariant *body)
 static GArray *
 find_takers (Helper *helper, int number, gboolean is_sent)
 {
-  g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
+  g_autoptr (InfProcessTree) tree = inf_process_tree_read_without_times ("/proc");
   GArray *all = g_array_new (FALSE, FALSE, sizeof (gint64));
   GHashTableIter iter;
   gpointer pid;
