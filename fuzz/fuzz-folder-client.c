@@ -2,7 +2,10 @@
 
 #include <string.h>
 
-/* The input is a server's message to a client with three requests under way. */
+/* The input is what a server says to a client that opens a file, creates one, and reads one without
+ * a lease and one with. Only the first byte of each message's length counts. */
+
+#define LEASED_HANDLE 7
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
@@ -17,8 +20,7 @@ check_for_kernel (const void *head, gsize head_bytes, const void *body, gsize bo
   if (header->unique == 0)
     g_assert_true (header->error == FUSE_NOTIFY_INVAL_INODE && copy->off < 0);
   else
-    g_assert_true (header->unique == FUSE_OPEN || header->unique == FUSE_CREATE
-                   || header->unique == FUSE_READ);
+    g_assert_true (header->unique % 2 == 0 && header->unique <= 12);
 }
 
 static void
@@ -28,25 +30,44 @@ drop_for_server (const void *head, gsize head_bytes, const void *body, gsize bod
 }
 
 static void
-ask_server (InfFolderClient *client, guint32 opcode, gsize body_bytes)
+ask_server (InfFolderClient *client, guint64 unique, guint32 opcode, const void *body,
+            gsize body_bytes)
 {
-  struct fuse_in_header header = { sizeof header + body_bytes, opcode, opcode };
+  struct fuse_in_header header = { sizeof header + body_bytes, opcode, unique };
   guint8 message[128] = { 0 };
 
   memcpy (message, &header, sizeof header);
-  message[header.len - 2] = 'f'; /* a name, or padding */
+  memcpy (message + sizeof header, body, body_bytes);
   inf_folder_client_take_request (client, message, header.len, 0);
 }
 
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
-  g_autoptr (InfFolderClient) client
-      = inf_folder_client_new (-1, FALSE, check_for_kernel, drop_for_server, NULL);
+  static const InfFolderClientFuncs funcs = { check_for_kernel, drop_for_server };
+  static const char creation[] = { [sizeof (struct fuse_create_in)] = 'f', '\0' };
+  static const struct fuse_open_in opening;
+  static const struct fuse_read_in reads[]
+      = { { 0, 0, 4 }, { LEASED_HANDLE, 0, 4 }, { LEASED_HANDLE, 4, 4 } };
+  static const struct
+  {
+    struct fuse_out_header header;
+    struct fuse_open_out file;
+  } leased = { { sizeof leased, 0, 2 }, { LEASED_HANDLE, INF_FOLDER_OPEN_LEASED } };
+  g_autoptr (InfFolderClient) client = inf_folder_client_new (-1, FALSE, &funcs, NULL);
 
-  ask_server (client, FUSE_OPEN, sizeof (struct fuse_open_in));
-  ask_server (client, FUSE_CREATE, sizeof (struct fuse_create_in) + 2);
-  ask_server (client, FUSE_READ, sizeof (struct fuse_read_in));
-  inf_folder_client_take_answer (client, data, MIN (size_bytes, INF_FOLDER_MAX_MESSAGE_BYTES));
+  ask_server (client, 2, FUSE_OPEN, &opening, sizeof opening);
+  g_assert_true (inf_folder_client_take_answer (client, (const guint8 *)&leased, sizeof leased));
+  ask_server (client, 4, FUSE_OPEN, &opening, sizeof opening);
+  ask_server (client, 6, FUSE_CREATE, creation, sizeof creation);
+  for (guint i = 0; i < G_N_ELEMENTS (reads); i++)
+    ask_server (client, 8 + 2 * i, FUSE_READ, &reads[i], sizeof *reads);
+  for (gsize length; size_bytes > 0; data += length, size_bytes -= length)
+    {
+      length = MIN (data[0], size_bytes);
+      g_autofree guint8 *message = g_memdup2 (data, length);
+      if (!inf_folder_client_take_answer (client, message, length))
+        break;
+    }
   return 0;
 }

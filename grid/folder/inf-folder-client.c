@@ -1,6 +1,7 @@
 #include "grid/folder/inf-folder-client.h"
 
 #include "grid/folder/inf-folder-fd.h"
+#include "grid/folder/inf-folder-readahead.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -22,25 +23,30 @@
 #define MAX_BACKGROUND 256
 /* The numbers from here on are the kernel's own. */
 #define FIRST_INTERNAL_ERRNO 512
-/* close() waits for its locks to go, but an exiting process takes no more signals. */
-#define FLUSH_US G_USEC_PER_SEC
 
 typedef struct
 {
   guint64 unique;
   guint32 opcode;
   guint64 node_id;
+  guint32 pid;
   gint64 deadline_us;   /* 0 without */
   gboolean is_given_up; /* the kernel has had its answer */
 } Pending;
 
-/* This host's copy of a staged input that is open. It is mapped so that the kernel copies it once.
- */
+/* An open file that does not change. */
 typedef struct
 {
   guint64 handle_id;
-  GMappedFile *content;
-} Copy;
+  InfFolderFd copy_fd; /* this host's, if it is a staged input */
+} Leased;
+
+/* An open file by which a process has asked for a lock. */
+typedef struct
+{
+  guint64 handle_id;
+  guint64 node_id;
+} Locker;
 
 struct _InfFolderClient
 {
@@ -48,37 +54,68 @@ struct _InfFolderClient
   gboolean has_one_rank;
   InfFolderHello hello;
   gboolean has_greeted;
-  GHashTable *pending;      /* by unique */
-  gint64 next_deadline_us;  /* none of them is earlier */
-  GHashTable *copies;       /* by handle */
-  GHashTable *locked_nodes; /* a set: where closing may have locks to drop */
-  InfFolderSendFunc to_kernel;
-  InfFolderSendFunc to_server;
+  GHashTable *pending;     /* by unique */
+  gint64 next_deadline_us; /* none of them is earlier */
+  GHashTable *leased;      /* by handle */
+  GHashTable *lockers;     /* by handle */
+  InfFolderReadahead *readahead;
+  void *buffer; /* for what is read from a copy */
+  InfFolderClientFuncs funcs;
   gpointer user_data;
 };
 
 static void
-copy_free (gpointer data)
+leased_free (gpointer data)
 {
-  Copy *copy = data;
+  Leased *leased = data;
 
-  g_mapped_file_unref (copy->content);
-  g_free (copy);
+  inf_folder_fd_clear (&leased->copy_fd);
+  g_free (leased);
+}
+
+static void
+answer_kernel (InfFolderClient *self, guint64 unique, int result, const void *body)
+{
+  inf_folder_send_answer (self->funcs.to_kernel, self->user_data, unique, result, body);
+}
+
+static void
+finish_pending (guint64 unique, int result, const void *body, gpointer user_data)
+{
+  InfFolderClient *self = user_data;
+  const Pending *pending = g_hash_table_lookup (self->pending, &unique);
+
+  if (pending && !pending->is_given_up)
+    answer_kernel (self, unique, result, body);
+  g_hash_table_remove (self->pending, &unique);
+}
+
+static void
+greet_and_send (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
+                gpointer user_data)
+{
+  InfFolderClient *self = user_data;
+  struct fuse_in_header header = { sizeof header + sizeof self->hello, FUSE_INIT };
+
+  if (!self->has_greeted)
+    self->funcs.to_server (&header, sizeof header, &self->hello, sizeof self->hello,
+                           self->user_data);
+  self->has_greeted = TRUE;
+  self->funcs.to_server (head, head_bytes, body, body_bytes, self->user_data);
 }
 
 /**
  * inf_folder_client_new:
  * @inputs_fd: the directory with this host's copies of the staged inputs; borrowed
  * @has_one_rank: whether no more than one rank uses the mount
- * @to_kernel: takes messages for /dev/fuse
- * @to_server: takes those for the server; none before a process needs it
- * @user_data: for both
+ * @funcs: copied
+ * @user_data: for @funcs
  *
  * Returns: (transfer full): a client
  */
 InfFolderClient *
-inf_folder_client_new (int inputs_fd, gboolean has_one_rank, InfFolderSendFunc to_kernel,
-                       InfFolderSendFunc to_server, gpointer user_data)
+inf_folder_client_new (int inputs_fd, gboolean has_one_rank, const InfFolderClientFuncs *funcs,
+                       gpointer user_data)
 {
   InfFolderClient *self = g_new0 (InfFolderClient, 1);
 
@@ -87,10 +124,11 @@ inf_folder_client_new (int inputs_fd, gboolean has_one_rank, InfFolderSendFunc t
   self->hello.version = INF_FOLDER_VERSION;
   self->pending = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
   self->next_deadline_us = G_MAXINT64;
-  self->copies = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, copy_free);
-  self->locked_nodes = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
-  self->to_kernel = to_kernel;
-  self->to_server = to_server;
+  self->leased = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, leased_free);
+  self->lockers = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, g_free);
+  self->readahead = inf_folder_readahead_new (greet_and_send, finish_pending, self);
+  self->buffer = g_malloc (INF_FOLDER_MAX_DATA_BYTES);
+  self->funcs = *funcs;
   self->user_data = user_data;
   return self;
 }
@@ -101,23 +139,20 @@ inf_folder_client_free (InfFolderClient *client)
   if (!client)
     return;
   g_hash_table_unref (client->pending);
-  g_hash_table_unref (client->copies);
-  g_hash_table_unref (client->locked_nodes);
+  g_hash_table_unref (client->leased);
+  g_hash_table_unref (client->lockers);
+  inf_folder_readahead_free (client->readahead);
+  g_free (client->buffer);
   g_free (client);
 }
 
 static void
-answer_kernel (InfFolderClient *self, guint64 unique, int result, const void *body)
+notify_server (InfFolderClient *self, guint32 opcode, guint64 node_id, const void *body,
+               gsize body_bytes)
 {
-  inf_folder_send_answer (self->to_kernel, self->user_data, unique, result, body);
-}
+  struct fuse_in_header header = { sizeof header + body_bytes, opcode, .nodeid = node_id };
 
-static void
-notify_server (InfFolderClient *self, guint32 opcode, const void *body, gsize body_bytes)
-{
-  struct fuse_in_header header = { .len = sizeof header + body_bytes, .opcode = opcode };
-
-  self->to_server (&header, sizeof header, body, body_bytes, self->user_data);
+  greet_and_send (&header, sizeof header, body, body_bytes, self);
 }
 
 /* The next read asks for them, and drops the pages itself if the file has changed. */
@@ -127,7 +162,7 @@ invalidate_attributes (InfFolderClient *self, guint64 node_id)
   struct fuse_notify_inval_inode_out body = { .ino = node_id, .off = -1 };
   struct fuse_out_header header = { sizeof header + sizeof body, FUSE_NOTIFY_INVAL_INODE };
 
-  self->to_kernel (&header, sizeof header, &body, sizeof body, self->user_data);
+  self->funcs.to_kernel (&header, sizeof header, &body, sizeof body, self->user_data);
 }
 
 static void
@@ -156,22 +191,44 @@ agree_on_features (InfFolderClient *self, guint64 unique, const guint8 *body, gs
   answer_kernel (self, unique, sizeof out, &out);
 }
 
-/* Returns: whether there is a copy to answer from */
+/* Returns: whether the file has a lease, and the request is taken care of */
 static gboolean
-read_copy (InfFolderClient *self, const InfFolderRequest *request)
+read_leased (InfFolderClient *self, const InfFolderRequest *request, gint64 now_us)
 {
   const struct fuse_read_in *in = &request->in.read;
-  const Copy *copy = g_hash_table_lookup (self->copies, &in->fh);
+  const Leased *leased = g_hash_table_lookup (self->leased, &in->fh);
 
-  if (!copy)
+  if (!leased)
     return FALSE;
-  gsize size_bytes = g_mapped_file_get_length (copy->content);
-  if (in->offset >= size_bytes)
-    answer_kernel (self, request->header.unique, 0, NULL);
+  if (leased->copy_fd >= 0)
+    {
+      gssize n = pread (leased->copy_fd, self->buffer, in->size, (off_t)in->offset);
+      finish_pending (request->header.unique, inf_folder_result (n), self->buffer, self);
+    }
   else
-    answer_kernel (self, request->header.unique, (int)MIN (in->size, size_bytes - in->offset),
-                   g_mapped_file_get_contents (copy->content) + in->offset);
+    inf_folder_readahead_read (self->readahead, request, now_us);
   return TRUE;
+}
+
+static void
+forget_lease (InfFolderClient *self, guint64 handle_id)
+{
+  g_hash_table_remove (self->leased, &handle_id);
+  inf_folder_readahead_forget (self->readahead, handle_id);
+}
+
+static void
+add_locker (InfFolderClient *self, guint64 handle_id, guint64 node_id)
+{
+  Locker *locker = g_memdup2 (&(Locker){ handle_id, node_id }, sizeof *locker);
+
+  g_hash_table_replace (self->lockers, &locker->handle_id, locker);
+}
+
+static gboolean
+is_locker_of (gpointer key, gpointer locker, gpointer node_id)
+{
+  return ((Locker *)locker)->node_id == *(guint64 *)node_id;
 }
 
 static void
@@ -208,70 +265,87 @@ inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsi
     }
   if (problem
       || (header->opcode == FUSE_FLUSH
-          && !g_hash_table_contains (client->locked_nodes, &header->nodeid)))
+          && !g_hash_table_find (client->lockers, is_locker_of, &request.header.nodeid)))
     {
       answer_kernel (client, header->unique, problem, NULL);
       return;
     }
-  if (header->opcode == FUSE_READ && read_copy (client, &request))
-    return;
 
   if (inf_folder_request_wants_answer (&request))
     {
       Pending *pending = g_new (Pending, 1);
-      *pending = (Pending){ header->unique, header->opcode, header->nodeid };
+      *pending = (Pending){ header->unique, header->opcode, header->nodeid, header->pid };
       g_hash_table_replace (client->pending, &pending->unique, pending);
     }
-  if (header->opcode == FUSE_INTERRUPT)
-    set_deadline (client, request.in.interrupt.unique, now_us + INF_FOLDER_INTERRUPTED_US);
-  else if (header->opcode == FUSE_FLUSH)
-    set_deadline (client, header->unique, now_us + FLUSH_US);
-  else if (header->opcode == FUSE_RELEASE)
-    g_hash_table_remove (client->copies, &request.in.release.fh);
-  else if (header->opcode == FUSE_SETLK || header->opcode == FUSE_SETLKW)
-    g_hash_table_add (client->locked_nodes, g_memdup2 (&header->nodeid, sizeof header->nodeid));
-
-  if (!client->has_greeted)
-    notify_server (client, FUSE_INIT, &client->hello, sizeof client->hello);
-  client->has_greeted = TRUE;
-  client->to_server (data, size_bytes, NULL, 0, client->user_data);
+  switch (header->opcode)
+    {
+    case FUSE_READ:
+      if (read_leased (client, &request, now_us))
+        return;
+      break;
+    case FUSE_INTERRUPT:
+      set_deadline (client, request.in.interrupt.unique, now_us + INF_FOLDER_PATIENCE_US);
+      break;
+    case FUSE_FLUSH:
+      /* close() waits for its locks to go, but an exiting process takes no signals. */
+      set_deadline (client, header->unique, now_us + INF_FOLDER_PATIENCE_US);
+      break;
+    case FUSE_SETLK:
+    case FUSE_SETLKW:
+      add_locker (client, request.in.lock.fh, header->nodeid);
+      break;
+    case FUSE_RELEASE:
+    case FUSE_RELEASEDIR:
+      forget_lease (client, request.in.release.fh);
+      g_hash_table_remove (client->lockers, &request.in.release.fh);
+      answer_kernel (client, header->unique, 0, NULL);
+      break;
+    default:
+      break;
+    }
+  greet_and_send (data, size_bytes, NULL, 0, client);
 }
 
-/* Without a copy, the server is asked for the bytes. */
+/* @text: the path of this host's copy. Where there is none, the server is asked for the bytes */
 static void
-open_copy (InfFolderClient *self, guint64 handle_id, const char *text, gsize text_bytes)
+add_leased (InfFolderClient *self, guint64 handle_id, const char *text, gsize text_bytes)
 {
   g_autofree char *path = g_strndup (text, text_bytes);
   g_auto (InfFolderFd) found = inf_folder_fd_find (self->inputs_fd, path);
-  g_auto (InfFolderFd) fd = inf_folder_fd_reopen (found, O_RDONLY);
-  GMappedFile *content = fd >= 0 ? g_mapped_file_new_from_fd (fd, FALSE, NULL) : NULL;
+  Leased *leased = g_new (Leased, 1);
 
-  if (!content)
-    return;
-  Copy *copy = g_memdup2 (&(Copy){ handle_id, content }, sizeof *copy);
-  g_hash_table_replace (self->copies, &copy->handle_id, copy);
+  *leased = (Leased){ handle_id, inf_folder_fd_reopen (found, O_RDONLY) };
+  g_hash_table_replace (self->leased, &leased->handle_id, leased);
 }
 
 static gboolean
 take_opened (InfFolderClient *self, const Pending *pending, const guint8 *body, gsize body_bytes)
 {
-  gsize entry_bytes = pending->opcode == FUSE_CREATE ? sizeof (struct fuse_entry_out) : 0;
-  struct fuse_open_out opened;
-  gsize answer_bytes = entry_bytes + sizeof opened;
+  struct
+  {
+    struct fuse_entry_out entry;
+    struct fuse_open_out file;
+  } opened = { .entry.nodeid = pending->node_id };
+  gboolean has_entry = pending->opcode == FUSE_CREATE;
+  void *answer = has_entry ? (void *)&opened : &opened.file;
+  gsize answer_bytes = has_entry ? sizeof opened : sizeof opened.file;
 
   if (body_bytes < answer_bytes)
     return FALSE;
-  memcpy (&opened, body + entry_bytes, sizeof opened);
-  if (opened.open_flags & ~(FOPEN_DIRECT_IO | FOPEN_KEEP_CACHE))
+  memcpy (answer, body, answer_bytes);
+  if (opened.file.open_flags & ~(FOPEN_DIRECT_IO | FOPEN_KEEP_CACHE | INF_FOLDER_OPEN_LEASED))
     return FALSE;
+
+  if (pending->is_given_up) /* so the kernel will never close it */
+    notify_server (self, FUSE_RELEASE, opened.entry.nodeid,
+                   &(struct fuse_release_in){ opened.file.fh }, sizeof (struct fuse_release_in));
+  else if (opened.file.open_flags & INF_FOLDER_OPEN_LEASED)
+    add_leased (self, opened.file.fh, (const char *)body + answer_bytes, body_bytes - answer_bytes);
+  opened.file.open_flags &= ~INF_FOLDER_OPEN_LEASED;
+  /* They may be those of a listing, or of an earlier lease. */
   if (pending->opcode == FUSE_OPEN)
-    {
-      /* They may be those of a listing, or of an earlier lease. */
-      invalidate_attributes (self, pending->node_id);
-      if (body_bytes > answer_bytes)
-        open_copy (self, opened.fh, (const char *)body + answer_bytes, body_bytes - answer_bytes);
-    }
-  answer_kernel (self, pending->unique, (int)answer_bytes, body);
+    invalidate_attributes (self, pending->node_id);
+  finish_pending (pending->unique, (int)answer_bytes, answer, self);
   return TRUE;
 }
 
@@ -283,9 +357,9 @@ take_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
   if (body_bytes != sizeof recall)
     return FALSE;
   memcpy (&recall, body, sizeof recall);
-  g_hash_table_remove (self->copies, &recall.handle_id);
+  forget_lease (self, recall.handle_id);
   invalidate_attributes (self, recall.node_id);
-  notify_server (self, FUSE_NOTIFY_REPLY, &recall, sizeof recall);
+  notify_server (self, FUSE_NOTIFY_REPLY, 0, &recall, sizeof recall);
   return TRUE;
 }
 
@@ -300,7 +374,6 @@ take_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
 gboolean
 inf_folder_client_take_answer (InfFolderClient *client, const guint8 *data, gsize size_bytes)
 {
-  g_autofree Pending *pending = NULL;
   struct fuse_out_header header;
 
   if (size_bytes < sizeof header)
@@ -312,24 +385,31 @@ inf_folder_client_take_answer (InfFolderClient *client, const guint8 *data, gsiz
     return FALSE;
   if (header.unique == 0)
     return take_recall (client, body, body_bytes);
-  if (!g_hash_table_steal_extended (client->pending, &header.unique, NULL, (gpointer *)&pending))
-    return FALSE;
-  if (pending->is_given_up)
-    return TRUE;
+
+  int result = header.error ? header.error : (int)body_bytes;
+  const Pending *pending = g_hash_table_lookup (client->pending, &header.unique);
+  if (!pending)
+    return inf_folder_readahead_take_answer (client->readahead, header.unique, result, body);
   if (!header.error
       && (pending->opcode == FUSE_OPEN || pending->opcode == FUSE_CREATE
           || pending->opcode == FUSE_OPENDIR))
     return take_opened (client, pending, body, body_bytes);
-  answer_kernel (client, header.unique, header.error ? header.error : (int)body_bytes, body);
+  finish_pending (header.unique, result, body, client);
   return TRUE;
 }
 
-/* The server may still carry it out. Programs repeat a call after EINTR, which is wrong for those
- * that can't be done twice. */
-static int
-result_when_given_up (guint32 opcode)
+/* The server may still carry the request out, so no program that lives on may be told that it
+ * failed. The kernel reports only the first signal; one that kills may follow unannounced. */
+static void
+give_up_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
 {
-  return opcode == FUSE_FLUSH ? 0 : opcode == FUSE_WRITE ? -EIO : -EINTR;
+  gboolean is_flush = pending->opcode == FUSE_FLUSH;
+
+  pending->is_given_up = is_flush || self->funcs.is_killed (pending->pid, self->user_data);
+  if (pending->is_given_up)
+    answer_kernel (self, pending->unique, is_flush ? 0 : -EINTR, NULL);
+  else
+    pending->deadline_us = now_us + INF_FOLDER_PATIENCE_US;
 }
 
 /**
@@ -355,10 +435,9 @@ inf_folder_client_expire (InfFolderClient *client, gint64 now_us)
         {
           if (pending->deadline_us == 0 || pending->is_given_up)
             continue;
-          pending->is_given_up = pending->deadline_us <= now_us;
-          if (pending->is_given_up)
-            answer_kernel (client, pending->unique, result_when_given_up (pending->opcode), NULL);
-          else
+          if (pending->deadline_us <= now_us)
+            give_up_or_extend (client, pending, now_us);
+          if (!pending->is_given_up)
             client->next_deadline_us = MIN (client->next_deadline_us, pending->deadline_us);
         }
     }

@@ -50,11 +50,11 @@ static const Shape shapes[] = {
   [FUSE_SETLK] = { HANDLE, sizeof (struct fuse_lk_in) },
   [FUSE_SETLKW] = { HANDLE, sizeof (struct fuse_lk_in) },
   [FUSE_FLUSH] = { HANDLE, sizeof (struct fuse_flush_in) },
-  [FUSE_RELEASE] = { HANDLE, sizeof (struct fuse_release_in) },
+  [FUSE_RELEASE] = { NOTICE, sizeof (struct fuse_release_in) },
   [FUSE_OPENDIR] = { NODE, sizeof (struct fuse_open_in) },
   [FUSE_READDIRPLUS] = { HANDLE, sizeof (struct fuse_read_in) },
   [FUSE_FSYNCDIR] = { HANDLE, sizeof (struct fuse_fsync_in) },
-  [FUSE_RELEASEDIR] = { HANDLE, sizeof (struct fuse_release_in) },
+  [FUSE_RELEASEDIR] = { NOTICE, sizeof (struct fuse_release_in) },
 };
 
 static Kind

@@ -11,9 +11,11 @@
  * that were just looked up are pinned by a descriptor, for the request that follows; not for long,
  * as a removed file keeps its room on the disk meanwhile. */
 
-#define MAX_NODES (1 << 20)
 #define MAX_PINS 128
 #define PIN_US G_USEC_PER_SEC
+/* Changes that are closer may have one ctime, where times have fractions and where they don't. */
+#define FINE_TICK_US (50 * 1000)
+#define COARSE_TICK_US (3 * G_USEC_PER_SEC)
 
 /* File systems use the number of a removed file again. */
 typedef struct
@@ -30,6 +32,7 @@ typedef struct
   guint64 parent_id;
   char *name;
   guint64 n_lookups;
+  gint64 cached_ctime_us; /* of what the client may have cached; 0 if that is not known */
   InfFolderFd pin_fd;
   gint64 pinned_us;
 } Node;
@@ -37,6 +40,8 @@ typedef struct
 struct _InfFolderNodes
 {
   int root_fd;
+  InfFolderHandles *handles;
+  guint max_nodes;
   guint64 last_id;
   GHashTable *by_id; /* owns them */
   GHashTable *by_identity;
@@ -71,15 +76,19 @@ node_free (gpointer data)
 /**
  * inf_folder_nodes_new:
  * @root_fd: the folder, which is node FUSE_ROOT_ID; borrowed
+ * @handles: what the same client has open; borrowed
+ * @max_nodes: how many are kept
  *
  * Returns: (transfer full): no nodes but that
  */
 InfFolderNodes *
-inf_folder_nodes_new (int root_fd)
+inf_folder_nodes_new (int root_fd, InfFolderHandles *handles, guint max_nodes)
 {
   InfFolderNodes *self = g_new0 (InfFolderNodes, 1);
 
   self->root_fd = root_fd;
+  self->handles = handles;
+  self->max_nodes = max_nodes;
   self->last_id = FUSE_ROOT_ID;
   self->by_id = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, node_free);
   self->by_identity = g_hash_table_new (g_int64_hash, identity_equal);
@@ -111,6 +120,28 @@ unpin (InfFolderNodes *self, Node *node)
   inf_folder_fd_clear (&node->pin_fd);
 }
 
+static void
+drop_identity (InfFolderNodes *self, Node *node)
+{
+  if (g_hash_table_lookup (self->by_identity, &node->identity) == node)
+    g_hash_table_remove (self->by_identity, &node->identity);
+}
+
+/* A kernel forgets files only when it runs short of memory. It looks a closed file up before each
+ * use, though, and then takes a new number for it. */
+static gboolean
+drop_if_unused (gpointer id, gpointer value, gpointer user_data)
+{
+  InfFolderNodes *self = user_data;
+  Node *node = value;
+
+  if (S_ISDIR (node->identity.type) || node->pin_fd >= 0
+      || inf_folder_handles_find_any (self->handles, node->id))
+    return FALSE;
+  drop_identity (self, node);
+  return TRUE;
+}
+
 /**
  * inf_folder_nodes_add:
  * @nodes: the nodes
@@ -118,7 +149,7 @@ unpin (InfFolderNodes *self, Node *node)
  * @name: an entry of it, which the client is about to be told of
  * @info: what is there
  *
- * Returns: the file's number, the same under each of its names; 0 when there are too many
+ * Returns: the file's number, the same under each of its names; 0 when too many are in use
  */
 guint64
 inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name,
@@ -128,7 +159,8 @@ inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name
 
   if (!node)
     {
-      if (g_hash_table_size (nodes->by_id) >= MAX_NODES)
+      if (g_hash_table_size (nodes->by_id) >= nodes->max_nodes
+          && g_hash_table_foreach_remove (nodes->by_id, drop_if_unused, nodes) == 0)
         return 0;
       node = g_new (Node, 1);
       *node = (Node){ .id = ++nodes->last_id, .identity = identity_of (info), .pin_fd = -EBADF };
@@ -178,8 +210,7 @@ inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
   if (node->n_lookups > 0)
     return;
   unpin (nodes, node);
-  if (g_hash_table_lookup (nodes->by_identity, &node->identity) == node)
-    g_hash_table_remove (nodes->by_identity, &node->identity);
+  drop_identity (nodes, node);
   g_hash_table_remove (nodes->by_id, &id);
 }
 
@@ -222,6 +253,30 @@ inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
   if (fd >= 0 && (inf_folder_fd_stat (fd, "", &info) < 0 || find_node (nodes, &info) != node))
     return -ESTALE;
   return g_steal_fd (&fd);
+}
+
+/**
+ * inf_folder_nodes_renew_cache:
+ * @nodes: the nodes
+ * @id: a file that the client is about to cache
+ * @fd: the same, with a lease
+ *
+ * Returns: whether it is certain to be as it was at the last call
+ */
+gboolean
+inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd)
+{
+  Node *node = g_hash_table_lookup (nodes->by_id, &id);
+  struct statx info;
+
+  if (!node || inf_folder_fd_stat (fd, "", &info) < 0)
+    return FALSE;
+  gint64 ctime_us = info.stx_ctime.tv_sec * G_USEC_PER_SEC + info.stx_ctime.tv_nsec / 1000;
+  gint64 tick_us = info.stx_ctime.tv_nsec != 0 ? FINE_TICK_US : COARSE_TICK_US;
+  gboolean is_same = node->cached_ctime_us == ctime_us;
+
+  node->cached_ctime_us = ctime_us + tick_us < g_get_real_time () ? ctime_us : 0;
+  return is_same;
 }
 
 /**

@@ -10,9 +10,11 @@
 
 /* Each function here returns the length of its answer, or a negative errno. */
 
-/* A client may remember directories by name, as each use of one is checked here, and the
- * attributes of a leased file, as it hears when they change. */
-#define REMEMBERED_S 3600
+/* A client may remember the attributes of a leased file, as it hears when they change. */
+#define LEASED_S 3600
+/* It may remember directories by name, as each use of one is checked here. Not for long: its kernel
+ * refuses to make or remove a file of that name without asking. */
+#define DIRECTORY_S 1
 /* Just long enough for `ls -l` to ask about what it has listed. */
 #define LISTED_NS (10 * 1000 * 1000)
 /* A file that was changed so lately may change again without its times showing it. */
@@ -69,7 +71,7 @@ get_attributes (InfFolderOperation *self, int fd)
     return result;
   *out = (struct fuse_attr_out){ .attr = attributes_of (&info) };
   if (inf_folder_handles_are_leased (self->handles, self->request->header.nodeid))
-    out->attr_valid = REMEMBERED_S;
+    out->attr_valid = LEASED_S;
   return sizeof *out;
 }
 
@@ -141,7 +143,7 @@ make_entry (InfFolderOperation *self, const char *name, const struct statx *info
 {
   return (struct fuse_entry_out){
     .nodeid = inf_folder_nodes_add (self->nodes, self->request->header.nodeid, name, info),
-    .entry_valid = S_ISDIR (info->stx_mode) ? REMEMBERED_S : 0,
+    .entry_valid = S_ISDIR (info->stx_mode) ? DIRECTORY_S : 0,
     .attr = attributes_of (info),
   };
 }
@@ -308,8 +310,12 @@ add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
   *ret_out = (struct fuse_open_out){ .fh = handle->id };
   if (!handle->is_cached)
     ret_out->open_flags = FOPEN_DIRECT_IO;
-  else if (was_leased && handle->lease == INF_FOLDER_LEASED)
-    ret_out->open_flags = FOPEN_KEEP_CACHE;
+  else if (handle->lease == INF_FOLDER_LEASED)
+    {
+      ret_out->open_flags = INF_FOLDER_OPEN_LEASED;
+      if (inf_folder_nodes_renew_cache (self->nodes, node_id, fd) || was_leased)
+        ret_out->open_flags |= FOPEN_KEEP_CACHE;
+    }
   return handle;
 }
 
@@ -332,28 +338,38 @@ open_file (InfFolderOperation *self, int node_fd)
   return (int)(sizeof *out + strlen (input));
 }
 
-static int
-create_file (InfFolderOperation *self, int dir_fd)
+static InfFolderFd
+create_or_open (InfFolderOperation *self, int dir_fd)
 {
   const struct fuse_create_in *in = &self->request->in.create;
   const char *name = self->request->names[0];
-  struct fuse_entry_out *entry = self->answer;
-  g_auto (InfFolderFd) fd = inf_folder_result (
-      openat (dir_fd, name, (in->flags & O_ACCMODE) | O_CREAT | O_EXCL | O_CLOEXEC,
-              in->mode & PERMISSIONS));
+  g_auto (InfFolderFd) found = -ENOENT;
+  InfFolderFd fd;
 
-  /* Another host was faster. If it made no regular file, the client's kernel has to look again. */
-  if (fd == -EEXIST && !(in->flags & O_EXCL))
+  /* Another host may make the file first, and may remove it again. */
+  while (found == -ENOENT)
     {
-      g_auto (InfFolderFd) found = inf_folder_fd_find (dir_fd, name);
-      fd = reopen_or_wait (self, found, in->flags & (O_ACCMODE | O_TRUNC));
-      if (fd == -EINVAL)
-        return -ESTALE;
+      fd = inf_folder_result (openat (dir_fd, name,
+                                      (in->flags & O_ACCMODE) | O_CREAT | O_EXCL | O_CLOEXEC,
+                                      in->mode & PERMISSIONS));
+      if (fd != -EEXIST || (in->flags & O_EXCL))
+        return fd;
+      found = inf_folder_fd_find (dir_fd, name);
     }
+  fd = found < 0 ? found : reopen_or_wait (self, found, in->flags & (O_ACCMODE | O_TRUNC));
+  /* If that is no regular file, the client's kernel has to look again. */
+  return fd == -EINVAL ? -ESTALE : fd;
+}
+
+static int
+create_file (InfFolderOperation *self, int dir_fd)
+{
+  struct fuse_entry_out *entry = self->answer;
+  g_auto (InfFolderFd) fd = create_or_open (self, dir_fd);
   int result = fd < 0 ? fd : describe_entry (self, fd);
   if (result < 0)
     return result;
-  add_handle (self, entry->nodeid, g_steal_fd (&fd), in->flags,
+  add_handle (self, entry->nodeid, g_steal_fd (&fd), self->request->in.create.flags,
               (struct fuse_open_out *)(entry + 1));
   return sizeof *entry + sizeof (struct fuse_open_out);
 }
@@ -470,10 +486,6 @@ perform_on_handle (InfFolderOperation *self, guint64 handle_id)
       return read_listing (self, handle);
     case FUSE_FLUSH:
       inf_folder_handles_unlock (self->handles, handle, request->in.flush.lock_owner);
-      return 0;
-    case FUSE_RELEASE:
-    case FUSE_RELEASEDIR:
-      inf_folder_handles_remove (self->handles, handle);
       return 0;
     default:
       return -ENOSYS;

@@ -12,6 +12,7 @@
  *               parked
  */
 
+#define MAX_NODES (1 << 20)
 #define MAX_PARKED 256
 #define EXPIRY_MS 250
 
@@ -58,8 +59,8 @@ inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd, InfFo
 {
   InfFolderServer *self = g_new0 (InfFolderServer, 1);
 
-  self->blank.nodes = inf_folder_nodes_new (root_fd);
   self->blank.handles = inf_folder_handles_new ();
+  self->blank.nodes = inf_folder_nodes_new (root_fd, self->blank.handles, MAX_NODES);
   self->blank.inputs = inputs;
   self->blank.answer = g_malloc (INF_FOLDER_MAX_DATA_BYTES);
   self->blank.obstacle.fd = -EBADF;
@@ -143,6 +144,15 @@ give_up_lease (InfFolderServer *self, const InfFolderRecall *recall)
 }
 
 static void
+close_handle (InfFolderServer *self, guint64 node_id, guint64 handle_id)
+{
+  InfFolderHandle *handle = inf_folder_handles_find (self->blank.handles, node_id, handle_id);
+
+  if (handle)
+    inf_folder_handles_remove (self->blank.handles, handle);
+}
+
+static void
 forget_batch (InfFolderServer *self, const InfFolderRequest *request)
 {
   struct fuse_forget_one each;
@@ -187,6 +197,10 @@ inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_
       break;
     case FUSE_INTERRUPT:
       interrupt_parked (server, request.in.interrupt.unique);
+      break;
+    case FUSE_RELEASE:
+    case FUSE_RELEASEDIR:
+      close_handle (server, request.header.nodeid, request.in.release.fh);
       break;
     case FUSE_FORGET:
       inf_folder_nodes_forget (server->blank.nodes, request.header.nodeid,

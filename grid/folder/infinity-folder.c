@@ -4,7 +4,7 @@
  *   infinity-folder server
  *       descriptor 0 is of inf_folder_listen(), 1 of inf_folder_inputs_survey()
  *   infinity-folder client ADDRESS [--one-rank]
- *       descriptor 0 is of inf_folder_mount()
+ *       descriptor 0 is of inf_folder_mount(), and /proc that of whoever called it
  *
  * Exit status: 0 when the other end is gone, 1 on failure, 2 on wrong usage,
  * INF_FOLDER_EXIT_NONSENSE. */
@@ -19,6 +19,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
 #include <sys/uio.h>
@@ -48,19 +49,26 @@ take_from_client (const guint8 *data, gsize size_bytes, gpointer server)
   return inf_folder_server_take (server, data, size_bytes);
 }
 
+static int
+watch_signal (int number)
+{
+  sigset_t signals;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, number);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  return signalfd (-1, &signals, SFD_NONBLOCK);
+}
+
 /* In a process of its own, so that a client that doesn't read holds up no other. */
 static int
 serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
 {
   struct signalfd_siginfo signal_info;
   eventfd_t n_events;
-  sigset_t signals;
-
-  sigemptyset (&signals);
-  sigaddset (&signals, SIGIO);
-  sigprocmask (SIG_BLOCK, &signals, NULL);
-  int signal_fd = signalfd (-1, &signals, SFD_NONBLOCK);
+  int signal_fd = watch_signal (SIGIO);
   int event_fd = eventfd (0, EFD_NONBLOCK);
+
   if (signal_fd < 0 || event_fd < 0)
     return 1;
 
@@ -81,21 +89,40 @@ serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
     }
 }
 
+/* Returns: whether all that have ended did so because their client was gone. Otherwise ranks have
+ * lost the folder through this host's fault, and their program must not get the blame. */
+static gboolean
+reap_servers (guint *n_clients)
+{
+  int status = 0;
+
+  while (status == 0 && waitpid (-1, &status, WNOHANG) > 0)
+    (*n_clients)--;
+  return status == 0;
+}
+
 static int
 run_server (int root_fd)
 {
   g_autoptr (InfFolderInputs) inputs = inf_folder_inputs_new (SURVEY_FD);
+  int signal_fd = watch_signal (SIGCHLD);
+  struct signalfd_siginfo signal_info;
   guint n_clients = 0;
 
   umask (0); /* the client's kernel has applied its process's */
   signal (SIGXFSZ, SIG_IGN);
   for (;;)
     {
+      struct pollfd fds[] = { { signal_fd, POLLIN }, { LISTENING_FD, POLLIN } };
+
+      poll (fds, G_N_ELEMENTS (fds), -1);
+      if (read (signal_fd, &signal_info, sizeof signal_info) > 0 && !reap_servers (&n_clients))
+        return 1;
+      if (!fds[1].revents)
+        continue;
       g_auto (InfFolderFd) fd = accept (LISTENING_FD, NULL, NULL);
       if (fd < 0 && errno != ECONNABORTED && errno != EINTR)
         return 1;
-      while (waitpid (-1, NULL, WNOHANG) > 0)
-        n_clients--;
       pid_t pid = fd >= 0 && n_clients < MAX_CLIENTS ? fork () : -1;
       if (pid == 0)
         _exit (serve_client (root_fd, inputs, fd));
@@ -137,6 +164,25 @@ send_to_server (const void *head, gsize head_bytes, const void *body, gsize body
   inf_folder_stream_send (carrier->stream, head, head_bytes, body, body_bytes);
 }
 
+/* The kernel turns a signal that ends a process into a SIGKILL for each of its threads. */
+static gboolean
+is_thread_killed (guint32 pid, gpointer user_data)
+{
+  static const char *const masks[] = { "\nSigPnd:", "\nShdPnd:" };
+  g_autofree char *path = g_strdup_printf ("/proc/%u/status", pid);
+  g_autofree char *status = NULL;
+
+  if (!g_file_get_contents (path, &status, NULL, NULL))
+    return TRUE;
+  for (guint i = 0; i < G_N_ELEMENTS (masks); i++)
+    {
+      const char *found = strstr (status, masks[i]);
+      if (found && (g_ascii_strtoull (found + strlen (masks[i]), NULL, 16) & (1 << (SIGKILL - 1))))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 static gboolean
 take_from_server (const guint8 *data, gsize size_bytes, gpointer client)
 {
@@ -147,6 +193,7 @@ take_from_server (const guint8 *data, gsize size_bytes, gpointer client)
 static int
 run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
 {
+  static const InfFolderClientFuncs funcs = { send_to_kernel, send_to_server, is_thread_killed };
   Carrier carrier = { .server = { AF_INET, htons (INF_FOLDER_PORT), address },
                       .socket_fd = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0) };
   if (carrier.socket_fd < 0)
@@ -154,7 +201,7 @@ run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
 
   g_autoptr (InfFolderStream) stream = carrier.stream = inf_folder_stream_new (carrier.socket_fd);
   g_autoptr (InfFolderClient) client
-      = inf_folder_client_new (inputs_fd, has_one_rank, send_to_kernel, send_to_server, &carrier);
+      = inf_folder_client_new (inputs_fd, has_one_rank, &funcs, &carrier);
   g_autofree guint8 *request = g_malloc (INF_FOLDER_MAX_MESSAGE_BYTES);
   for (;;)
     {

@@ -253,10 +253,15 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
   add_isolation (argv, config, seccomp_fd);
   add_programs (argv);
   add (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
-  add (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", "--proc", "/proc", NULL);
+  add (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
+  /* A client has to see which ranks are killed. That is the sandbox's /proc, not the machine's, and
+   * the links in it can't be followed from another user namespace. */
+  if (is_client)
+    add (argv, "--ro-bind", "/proc", "/proc", NULL);
+  else
+    add (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
   add_env (argv, config, (const char *[]){ NULL });
-  add (argv, "--remount-ro", "/proc", "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--",
-       "/infinity-folder", NULL);
+  add (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--", "/infinity-folder", NULL);
   if (is_client)
     add (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL, NULL);
   else

@@ -14,6 +14,7 @@ typedef struct
 {
   int inputs_fd;
   InfFolderClient *client;
+  gboolean is_killed;
   guint n_answers;
   struct fuse_out_header answer; /* the last that the kernel got */
   guint32 opcode;                /* the last that the server got */
@@ -34,11 +35,19 @@ to_server (const void *head, gsize head_bytes, const void *body, gsize body_byte
   ((Fixture *)data)->opcode = ((const struct fuse_in_header *)head)->opcode;
 }
 
+static gboolean
+is_killed (guint32 pid, gpointer data)
+{
+  return ((Fixture *)data)->is_killed;
+}
+
 static void
 set_up (Fixture *f, gconstpointer data)
 {
+  static const InfFolderClientFuncs funcs = { to_kernel, to_server, is_killed };
+
   f->inputs_fd = open (g_test_get_dir (G_TEST_DIST), O_PATH);
-  f->client = inf_folder_client_new (f->inputs_fd, FALSE, to_kernel, to_server, f);
+  f->client = inf_folder_client_new (f->inputs_fd, FALSE, &funcs, f);
 }
 
 static void
@@ -69,7 +78,7 @@ server_says (Fixture *f, guint64 unique, const void *body, gsize body_bytes)
 static void
 open_input (Fixture *f, const char *path)
 {
-  struct fuse_open_out opened[4] = { { .fh = HANDLE } };
+  struct fuse_open_out opened[4] = { { HANDLE, INF_FOLDER_OPEN_LEASED } };
 
   kernel_asks (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
   memcpy (opened + 1, path, strlen (path));
@@ -105,19 +114,47 @@ test_server_names_no_other_file (Fixture *f, gconstpointer data)
 }
 
 static void
-test_only_interrupted_requests_are_given_up (Fixture *f, gconstpointer data)
+test_only_killed_processes_stop_waiting (Fixture *f, gconstpointer data)
 {
   kernel_asks (f, FUSE_UNLINK, "f", 2);
   g_assert_cmpint (inf_folder_client_expire (f->client, G_TIME_SPAN_DAY), ==, -1);
   kernel_asks (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
-  g_assert_cmpint (inf_folder_client_expire (f->client, INF_FOLDER_INTERRUPTED_US - 1), >, 0);
+  g_assert_cmpint (inf_folder_client_expire (f->client, G_TIME_SPAN_DAY), >, 0);
   g_assert_cmpuint (f->n_answers, ==, 0);
-  inf_folder_client_expire (f->client, INF_FOLDER_INTERRUPTED_US);
+  f->is_killed = TRUE;
+  inf_folder_client_expire (f->client, G_TIME_SPAN_DAY + INF_FOLDER_PATIENCE_US);
   g_assert_cmpint (f->answer.error, ==, -EINTR);
 
   g_assert_true (server_says (f, UNIQUE, "", 0));
   g_assert_cmpuint (f->n_answers, ==, 1);
   g_assert_false (server_says (f, UNIQUE, "", 0));
+}
+
+static void
+test_file_opened_too_late_is_closed (Fixture *f, gconstpointer data)
+{
+  struct fuse_open_out opened = { HANDLE };
+
+  kernel_asks (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
+  kernel_asks (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
+  f->is_killed = TRUE;
+  inf_folder_client_expire (f->client, INF_FOLDER_PATIENCE_US);
+  g_assert_true (server_says (f, UNIQUE, &opened, sizeof opened));
+  g_assert_cmpuint (f->opcode, ==, FUSE_RELEASE);
+}
+
+static void
+test_closing_asks_only_while_locked (Fixture *f, gconstpointer data)
+{
+  struct fuse_flush_in other = { HANDLE + 1 };
+
+  kernel_asks (f, FUSE_SETLK, &(struct fuse_lk_in){ HANDLE }, sizeof (struct fuse_lk_in));
+  kernel_asks (f, FUSE_FLUSH, &other, sizeof other);
+  g_assert_cmpuint (f->opcode, ==, FUSE_FLUSH);
+  kernel_asks (f, FUSE_RELEASE, &(struct fuse_release_in){ HANDLE },
+               sizeof (struct fuse_release_in));
+  kernel_asks (f, FUSE_FLUSH, &other, sizeof other);
+  g_assert_cmpuint (f->opcode, ==, FUSE_RELEASE);
 }
 
 #define ADD(name, func) g_test_add ("/folder-client/" name, Fixture, NULL, set_up, func, tear_down)
@@ -128,6 +165,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("own-copy-is-read-until-recalled", test_own_copy_is_read_until_recalled);
   ADD ("server-names-no-other-file", test_server_names_no_other_file);
-  ADD ("only-interrupted-requests-are-given-up", test_only_interrupted_requests_are_given_up);
+  ADD ("only-killed-processes-stop-waiting", test_only_killed_processes_stop_waiting);
+  ADD ("file-opened-too-late-is-closed", test_file_opened_too_late_is_closed);
+  ADD ("closing-asks-only-while-locked", test_closing_asks_only_while_locked);
   return g_test_run ();
 }

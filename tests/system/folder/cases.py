@@ -4,13 +4,15 @@
 usage, as a job: cases.py RANK RANK
 
 Both run each case, in a directory of its own: the first as A, the second as B. A `yield` is a barrier, and gives what the
-other side yielded. Nothing is retried but what the kernel does in the background. Prints "passed NAME" for each."""
+other side yielded. Nothing is retried but what the kernel does in the background or remembers for a moment.
+Prints "passed NAME" for each."""
 
 import errno
 import fcntl
 import mmap
 import os
 import pickle
+import random
 import shutil
 import signal
 import socket
@@ -277,7 +279,7 @@ def mmap_shared_write():
 
 @case
 def mmap_sees_later_writes():
-    """As on NFS, not by itself: once the file is read, or opened again."""
+    """As on NFS, not by itself: once the file is opened again."""
     fd = yield from opened(b"hello", os.O_RDONLY)
     mapped = mmap.mmap(fd, 0, mmap.MAP_SHARED, mmap.PROT_READ)
     assert mapped[:] == b"hello"
@@ -285,7 +287,7 @@ def mmap_sees_later_writes():
     if A:
         os.write(os.open("f", os.O_WRONLY), b"j")
     yield
-    os.pread(fd, 1, 0)
+    os.open("f", os.O_RDONLY)
     assert mapped[:] == b"jello"
 
 
@@ -294,6 +296,7 @@ def execute_a_program():
     if A:
         shutil.copy("/bin/echo", "echo")
     yield
+    eventually(lambda: error_of(subprocess.call, ["./echo", "-n"]) != errno.ETXTBSY)
     assert subprocess.check_output(["./echo", "run"]) == b"run\n"
 
 
@@ -419,6 +422,59 @@ def directory_replaced_elsewhere():
         assert get("d/e/f") == content
         yield
     assert get("before/e/f") == b"old"
+
+
+@case
+def directory_replaced_by_a_file():
+    os.makedirs("d", exist_ok=True)
+    yield
+    if A:
+        os.rmdir("d")
+    yield
+    eventually(lambda: error_of(put, "d", b"") == 0)
+
+
+@case
+def made_and_removed_by_both():
+    yield
+    for _ in range(100):
+        put("f", b"")
+        assert error_of(os.unlink, "f") in (0, errno.ENOENT)
+
+
+@case
+def written_ahead_of_a_reader():
+    half = 4 << 20
+    old, new = (random.Random(seed).randbytes(half) for seed in (1, 2))
+    fd = yield from opened(old + old, os.O_RDONLY)
+    assert os.read(fd, half) == old
+    yield
+    if A:
+        with open("f", "r+b") as file:
+            file.write(old + new)
+    yield
+    assert os.read(fd, half) == new
+
+
+def bytes_fetched_for(content):
+    def received():
+        return int(get("/proc/net/dev").partition(b"job0:")[2].split()[0])
+
+    before = received()
+    assert get("f") == content
+    return received() - before
+
+
+@case
+def cached_until_changed():
+    """Though its size and its mtime stay."""
+    for content in b"old" * 99999, b"new" * 99999:
+        if A:
+            put("f", content)
+            os.utime("f", (1, 1))
+        yield
+        eventually(lambda: bytes_fetched_for(content) < len(content))
+        yield
 
 
 @case

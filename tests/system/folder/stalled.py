@@ -9,6 +9,11 @@ import signal
 PR_SET_NAME = 15
 
 if os.environ["OMPI_COMM_WORLD_RANK"] == "1":
+    signal.signal(signal.SIGTERM, lambda *_: print("asked to end", flush=True))
+    if os.fork() == 0:
+        signal.pause()
+        os._exit(0)
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
     fd = os.open("mapped", os.O_RDWR | os.O_CREAT)
     os.ftruncate(fd, 1)
     mapped = mmap.mmap(fd, 1)
@@ -18,6 +23,6 @@ if os.environ["OMPI_COMM_WORLD_RANK"] == "1":
     print("ready", flush=True)
     signal.sigwait([signal.SIGUSR1])
     print("going on", flush=True)
-    # This waits for the page to be written, and whoever reads /proc/PID/stat waits for this.
+    # This waits for the page to be written, and on some kernels whoever reads /proc/PID/stat waits for this.
     os.execv("/bin/cat", ["cat", "/job/mapped"])
 signal.pause()

@@ -237,13 +237,49 @@ def rank_of_a_frozen_server_can_be_killed(trial):
 
 
 @test
-def frozen_server_stalls_no_node(trial):
+def handled_signal_fails_no_call(trial):
+    trial.submit(2, trial.program(HERE / "interrupted.py"))
+    trial.await_log("ready")
+    trial.signal("elm", "infinity-folder", signal.SIGSTOP)
+    trial.signal("ash", "interrupted", signal.SIGUSR1)
+    trial.await_log("the killed ones are gone")
+    trial.signal("elm", "infinity-folder", signal.SIGCONT)
+    trial.infinity("job", "wait", trial.job)
+    assert (trial.folder / "log").read_text() == "once"
+
+
+@test
+def client_sees_nothing_of_the_owner(trial):
+    """It has the sandbox's /proc, whose first process sees all of the machine's files."""
+    spy = trial.folder / "spy"
+    spy.write_text("#!/bin/sh\ngrep -q infinity-sandbo /proc/1/status || exit 1\n"
+                   "for link in /proc/*/root/home /proc/1/cwd /proc/1/fd/0; do [ ! -e $link ] || exit 1; done\n"
+                   'cat /proc/1/environ || grep -x infinityd /proc/*/comm || exec /job/infinity-folder "$@"\nexit 1\n')
+    spy.chmod(0o755)
+    trial.program(BUILD / "grid/infinity-folder")
+    with trial.mounted("ash", f"--bind {spy}", BUILD / "grid/infinity-folder"):
+        trial.run(2, trial.script("true"))
+
+
+def stall_a_rank(trial):
     trial.submit(2, trial.program(HERE / "stalled.py"))
     trial.await_log("ready")
     trial.signal("elm", "infinity-folder", signal.SIGSTOP)
     trial.signal("ash", "stalled-rank", signal.SIGUSR1)
     trial.await_log("going on")
     assert "mapped" in trial.infinity("job", "ls", trial.job)
+
+
+@test
+def frozen_server_stalls_no_sandbox(trial):
+    stall_a_rank(trial)
+    trial.infinity("job", "cancel", trial.job)
+    trial.await_log("asked to end")
+
+
+@test
+def frozen_server_stalls_no_node(trial):
+    stall_a_rank(trial)
     lease, = (each for each in json.loads(trial.infinity("host", "leases", "--json", host="ash")) if each["state"] == "running")
     trial.infinity("host", "stop-lease", lease["id"], host="ash")
     trial.await_no_sandbox("ash")
@@ -261,6 +297,26 @@ def first_sandbox_killed_in_mid_write(trial):
     said = trial.fail("job", "wait", trial.job)
     assert "elm" in said and "shared folder" in said, said
     assert (trial.folder / "kept").read_text() == "early\n"
+
+
+@test
+def server_of_one_client_killed(trial):
+    trial.submit(2, trial.script(WRITING))
+    trial.await_log("ready")
+    os.kill(trial.find("elm", "infinity-folder")[-1], signal.SIGKILL)
+    said = trial.fail("job", "wait", trial.job)
+    assert "elm" in said and "shared folder" in said, said
+
+
+@test
+def cancelled_rank_saves_after_the_first_has_ended(trial):
+    trial.submit(2, trial.script("[ $R = 1 ] || { trap 'exit 0' TERM; exec 9>lock; flock 9; touch locked; }\n"
+                                 "[ $R = 0 ] || { trap 'flock lock seq 999999 >saved; exit 0' TERM; await locked; echo ready; }\n"
+                                 "await never"))
+    trial.await_log("ready")
+    trial.infinity("job", "cancel", trial.job)
+    eventually((trial.folder / "saved").exists)
+    assert (trial.folder / "saved").read_text().endswith("\n999999\n")
 
 
 def kill_in_mid_write(trial, host):
