@@ -11,17 +11,19 @@ import sys
 import folder_work
 import references
 import rows
-from lab_grid import SUBMITTER, LabGrid
+from lab_grid import SUBMITTER, LabGrid, run
 
 # Without its caches, with which hosts don't see each other's files.
 SSHFS_OPTIONS = "directport=2222,direct_io,sshfs_sync,dir_cache=no,attr_timeout=0,entry_timeout=0"
 SIDES = ("job", "sshfs-job", "bare", "sshfs")
+DISTANT_MIB = 32
 
 
 class Sides:
     """Elm's job directory, as ash sees it in a job, and at /tmp/SIDE. All ends with the lab."""
 
-    def __init__(self, lab, build_dir):
+    def __init__(self, lab, build_dir, divisor):
+        self.divisor = divisor
         self.lab = lab
         self.work = shutil.copy(folder_work.__file__, lab.directory)
         self.on(SUBMITTER, "write", "/tmp/input")
@@ -47,10 +49,10 @@ class Sides:
         return process
 
     def on(self, host, work, path):
-        return float(self.lab.on(host, self.work, work, path))
+        return float(self.lab.on(host, self.work, work, path, str(self.divisor)))
 
     def in_job(self, work, name, rank=1):
-        self.lab.on("elm", "ln", "-s", f"{work} {name}", f"{self.dirs['elm']}/order-{rank}")
+        self.lab.on("elm", "ln", "-s", f"{work} {name} {self.divisor}", f"{self.dirs['elm']}/order-{rank}")
         return float(self.job.stdout.readline())
 
     def seconds(self, side, work, name):
@@ -85,36 +87,53 @@ def measure_round(sides, number, times):
         times["job", work].append(sides.in_job("read", "input"))
 
 
-def make_table(times):
+def measure_distant(sides, n_rounds, times):
+    sides.divisor = 1024 // DISTANT_MIB
+    run([sides.lab.infinity, "lab", "delay", "--name", sides.lab.name, "ash", "5"])
+    for number in range(-1, n_rounds):  # once for nothing, while TCP gets used to the delay
+        sides.in_job("write", "large", rank=0)
+        for side in "job", "sshfs-job":
+            seconds = sides.seconds(side, "read", "large")
+            if number >= 0:
+                times[side, "distant"].append(seconds)
+        sides.remove("large")
+
+
+def make_table(times, divisor):
+    size, n_files = f"{1024 // divisor:,} MiB", f"{10000 // divisor:,}"
+
     def row(what, side, reference, work, reach):
         return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {reach}")
 
-    table = [row("1 GiB written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 1.8)]
+    table = [row(f"{size} written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 1.8)]
     for side, reference, where in (("job", "sshfs", "in a job; sshfs on a bare socket"),
                                    ("job", "sshfs-job", "in a job; sshfs over its network"),
                                    ("bare", "sshfs", "on a bare socket; sshfs too")):
-        table += [row(f"1 GiB written on another host, {where}", side, reference, "write", 1.8),
-                  row(f"1 GiB read on another host, {where}", side, reference, "read", 2.5),
-                  row(f"10,000 small files made, {where}", side, reference, "make", 1.5),
+        table += [row(f"{size} written on another host, {where}", side, reference, "write", 1.8),
+                  row(f"{size} read on another host, {where}", side, reference, "read", 2.5),
+                  row(f"{n_files} small files made, {where}", side, reference, "make", 1.5),
                   row(f"ls -l of them, {where}", side, reference, "ls", 5)]
+    table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over its network", "job", "sshfs-job", "distant", 2.5))
     for work, how in ("cold", "from the disk"), ("warm", "from the host's memory"), ("again", "a second time"):
-        table.append(row(f"a staged GiB read {how}; the host's own copy", "job", "disk", work, 0.95))
+        table.append(row(f"{size} of staged input read {how}; the host's own copy", "job", "disk", work, 0.95))
     return table
 
 
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install sshfs if it is missing")
+    parser.add_argument("--divide", type=int, default=1, metavar="N", help="take an Nth of the GiB and of the 10,000 files")
     options = parser.parse_args()
     references.require(options.install, "sshfs", "openssh-sftp-server")
     times = collections.defaultdict(list)
     with LabGrid(options.build_dir, n_hosts=3) as lab:
         if not lab.shares_folders():
             sys.exit("/dev/fuse is not open to all; see tests/with-fuse.sh")
-        sides = Sides(lab, options.build_dir)
+        sides = Sides(lab, options.build_dir, options.divide)
         for number in range(options.rounds):
             measure_round(sides, number, times)
-    return rows.finish(make_table(times), options.json)
+        measure_distant(sides, options.rounds, times)
+    return rows.finish(make_table(times, options.divide), options.json)
 
 
 if __name__ == "__main__":

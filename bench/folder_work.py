@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """What bench-folder.py runs in the hosts.
 
-  folder_work.py WORK PATH             does it, and prints the seconds
-  folder_work.py rank                  the same for each link order-RANK to "WORK PATH" that appears
+  folder_work.py WORK PATH DIVISOR     does that part of it, and prints the seconds
+  folder_work.py rank                  the same for each link order-RANK to "WORK PATH DIVISOR" that appears
   folder_work.py serve PORT COMMAND…   starts a server
   folder_work.py mount PATH COMMAND…   starts a client of Infinity's
 """
@@ -14,8 +14,7 @@ import subprocess
 import sys
 import time
 
-N_MIB = 1024
-N_FILES = 10000
+N_MIB = N_FILES = 0
 
 
 def write(path):
@@ -48,7 +47,9 @@ def ls(path):
     assert subprocess.check_output(["ls", "-l", path]).count(b"\n") == N_FILES + 1
 
 
-def measure(work, path):
+def measure(work, path, divisor):
+    global N_MIB, N_FILES
+    N_MIB, N_FILES = 1024 // int(divisor), 10000 // int(divisor)
     began = time.monotonic()
     {each.__name__: each for each in (write, read, uncache, make, ls)}[work](path)
     print(time.monotonic() - began, flush=True)
