@@ -74,6 +74,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   serve_input (folder, data, size_bytes);
   g_assert_no_errno (stat (outside, &after));
   g_assert_cmpmem (&before, sizeof before, &after, sizeof after);
+  g_assert_no_errno (chmod (folder, 0700));
   g_assert_true (inf_tree_remove (folder, NULL));
   g_assert_no_errno (unlink (outside));
   g_assert_no_errno (rmdir (top));
