@@ -149,13 +149,17 @@
     </method>
     <!-- Makes an invite. LIFETIME_S: seconds, 0 for a day. USES: how many nodes may join by it, 0 for one. GIVES_GRANT: whether
          they get the grid's welcome grant. For the founder and inviters. The founder's node carries this out, and
-         RemoveMember, SetInviter and ListInviters too: they are Unreachable while it is off. -->
+         WithdrawInvites, RemoveMember, SetInviter and ListInviters too: they are Unreachable while it is off. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
       <arg name="gives_grant" type="b" direction="in"/>
       <arg name="token" type="s" direction="out"/>
       <arg name="expires_unix" type="x" direction="out"/>
+    </method>
+    <!-- Lets open invites expire now: an inviter's own, and for the founder all. USES: how many nodes could still have joined. -->
+    <method name="WithdrawInvites">
+      <arg name="uses" type="u" direction="out"/>
     </method>
     <!-- Joins with an invite; answers when the certificate is stored. -->
     <method name="JoinGrid">

@@ -35,7 +35,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     g_bytes_unref (inf_grid_order_carry_out (
         &order, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, book,
         addresses, FUZZ_NOW_UNIX_US, NULL));
-  for (InfGridOrderVerb verb = 0; verb <= INF_GRID_ORDER_LIST; verb++)
+  for (InfGridOrderVerb verb = 0; verb <= INF_GRID_ORDER_WITHDRAW; verb++)
     {
       GVariant *decoded = inf_grid_order_decode_reply (verb, bytes, NULL);
       g_clear_pointer (&decoded, g_variant_unref);

@@ -93,8 +93,25 @@ run_invite (char **arguments, GError **error)
     inf_terminal_message ("Good for one “infinity grid join”, until %s.", expires);
   else
     inf_terminal_message (
-        "Good for %d times “infinity grid join”, until %s. Each gets %s.", opt_uses, expires,
+        "Good for “infinity grid join” on %d machines, until %s. Each gets %s.", opt_uses, expires,
         opt_gives_grant ? "the welcome grant" : "no welcome grant; --grant changes that");
+  return INF_EXIT_SUCCESS;
+}
+
+static int
+run_withdraw (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  InfDBusNode1 *node = open_node (&client, error);
+  guint n_uses;
+
+  if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
+    return INF_EXIT_FAILURE;
+  if (n_uses == 0)
+    inf_terminal_message ("There was no open invite to withdraw.");
+  else
+    inf_terminal_message ("Withdrew invites for %u node%s; those who have joined stay.", n_uses,
+                          n_uses == 1 ? "" : "s");
   return INF_EXIT_SUCCESS;
 }
 
@@ -250,6 +267,9 @@ const InfCommand inf_commands_grid[] = {
     .summary = "Print a token that lets others join",
     .options = invite_options,
     .run = run_invite },
+  { .name = "grid withdraw",
+    .summary = "End your open invites; as the founder, everybody's",
+    .run = run_withdraw },
   { .name = "grid join",
     .arguments = "TOKEN",
     .summary = "Join the grid that a token was made for",

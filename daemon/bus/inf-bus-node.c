@@ -106,6 +106,15 @@ handle_invite (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, guint 
   return TRUE;
 }
 
+static gboolean
+handle_withdraw_invites (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
+{
+  const InfGridOrder order = { INF_GRID_ORDER_WITHDRAW };
+
+  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
+  return TRUE;
+}
+
 static void
 on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -324,6 +333,8 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   inf_dbus_node1_set_state_directory (skeleton, inf_node_get_state_dir (node));
   g_signal_connect (skeleton, "handle-create-grid", G_CALLBACK (handle_create_grid), view);
   g_signal_connect (skeleton, "handle-invite", G_CALLBACK (handle_invite), view);
+  g_signal_connect (skeleton, "handle-withdraw-invites", G_CALLBACK (handle_withdraw_invites),
+                    view);
   g_signal_connect (skeleton, "handle-join-grid", G_CALLBACK (handle_join_grid), view);
   g_signal_connect (skeleton, "handle-leave-grid", G_CALLBACK (handle_leave_grid), view);
   g_signal_connect (skeleton, "handle-remove-member", G_CALLBACK (handle_remove_member), view);

@@ -46,7 +46,7 @@ inf_grid_order_decode (GBytes *bytes, InfGridOrder *ret_order, GError **error)
     return FALSE;
   g_variant_get (body, "(uuyb@ay)", &order.lifetime_s, &order.n_uses, &verb, &order.gives_grant,
                  &member);
-  if (verb > INF_GRID_ORDER_LIST || !inf_peer_id_from_variant (member, &order.member))
+  if (verb > INF_GRID_ORDER_WITHDRAW || !inf_peer_id_from_variant (member, &order.member))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the founder's node does not understand this request");
@@ -219,6 +219,11 @@ inf_grid_order_carry_out (const InfGridOrder *order, const InfPeerId *sender,
     case INF_GRID_ORDER_LIST:
       reply = list_inviters (membership);
       break;
+    case INF_GRID_ORDER_WITHDRAW:
+      reply = g_variant_new (
+          "(u)", inf_invite_book_withdraw (book, is_founder (membership, sender) ? NULL : sender,
+                                           now_unix_us));
+      break;
     }
   return inf_wire_encode (INF_KIND_GRID_ORDER_REPLY, reply ? reply : g_variant_new ("()"));
 }
@@ -230,14 +235,15 @@ inf_grid_order_carry_out (const InfGridOrder *order, const InfPeerId *sender,
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Returns: (transfer full) (nullable): `(sx)`, an invite's token and expiry; `(a(ss))`, the
- *   inviters' ids and names; otherwise `()`
+ *   inviters' ids and names; `(u)`, the uses withdrawn; otherwise `()`
  */
 GVariant *
 inf_grid_order_decode_reply (InfGridOrderVerb verb, GBytes *bytes, GError **error)
 {
-  const char *type = verb == INF_GRID_ORDER_INVITE ? "(sx)"
-                     : verb == INF_GRID_ORDER_LIST ? "(a(ss))"
-                                                   : "()";
+  const char *type = verb == INF_GRID_ORDER_INVITE     ? "(sx)"
+                     : verb == INF_GRID_ORDER_LIST     ? "(a(ss))"
+                     : verb == INF_GRID_ORDER_WITHDRAW ? "(u)"
+                                                       : "()";
 
   return inf_wire_decode (bytes, INF_KIND_GRID_ORDER_REPLY, G_VARIANT_TYPE (type),
                           MAX_REPLY_SIZE_BYTES, error);

@@ -13,6 +13,7 @@ G_BEGIN_DECLS
  * @INF_GRID_ORDER_APPOINT: make a member an inviter; for the founder
  * @INF_GRID_ORDER_DISMISS: make an inviter an ordinary member again; for the founder
  * @INF_GRID_ORDER_LIST: list the inviters; for every member
+ * @INF_GRID_ORDER_WITHDRAW: let open invites expire; an inviter's own, and for the founder all
  *
  * These are the numbers that travel.
  */
@@ -23,6 +24,7 @@ typedef enum
   INF_GRID_ORDER_APPOINT,
   INF_GRID_ORDER_DISMISS,
   INF_GRID_ORDER_LIST,
+  INF_GRID_ORDER_WITHDRAW,
 } InfGridOrderVerb;
 
 /**

@@ -226,13 +226,20 @@ inf_invite_book_save (const InfInviteBook *book, const char *state_dir, GError *
   return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
 }
 
+/* Of the unused entries of an expired secret, one is enough to tell latecomers. Keeping all would
+ * let a mistyped number of uses fill the book for a month. */
 static void
 forget_old (InfInviteBook *book, gint64 now_unix_us)
 {
   for (guint i = book->entries->len; i-- > 0;)
     {
       const Entry *entry = g_ptr_array_index (book->entries, i);
-      if (now_unix_us > entry->expires_unix_us && now_unix_us - entry->expires_unix_us > KEEP_US)
+      const Entry *before = i > 0 ? g_ptr_array_index (book->entries, i - 1) : NULL;
+      gboolean is_spare = !entry->is_spent && before && !before->is_spent
+                          && memcmp (before->digest, entry->digest, sizeof entry->digest) == 0;
+
+      if (now_unix_us >= entry->expires_unix_us
+          && (is_spare || now_unix_us - entry->expires_unix_us > KEEP_US))
         g_ptr_array_remove_index (book->entries, i);
     }
 }
@@ -278,11 +285,12 @@ inf_invite_book_create (InfInviteBook *book, const guint8 secret[INF_INVITE_SECR
   forget_old (book, now_unix_us);
   if (book->entries->len + (guint64)terms->n_uses > INF_INVITE_BOOK_MAX_ENTRIES)
     {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_TOO_LARGE,
-          "invites for %u nodes are remembered, and only %d fit; the oldest are forgotten a "
-          "month after they expire",
-          book->entries->len, INF_INVITE_BOOK_MAX_ENTRIES);
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "there is room for %u more nodes in the grid's invites, not for %u; “infinity "
+                   "grid withdraw” ends the open ones",
+                   INF_INVITE_BOOK_MAX_ENTRIES
+                       - MIN (book->entries->len, INF_INVITE_BOOK_MAX_ENTRIES),
+                   terms->n_uses);
       return FALSE;
     }
 
@@ -426,16 +434,24 @@ inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRE
 /**
  * inf_invite_book_withdraw:
  * @book: a book
- * @inviter: whose invites expire now
+ * @inviter: (nullable): whose invites expire now; %NULL for everybody's
  * @now_unix_us: the time
+ *
+ * Returns: how many nodes could still have joined by them
  */
-void
+guint
 inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us)
 {
+  guint n_open = 0;
+
   for (guint i = 0; i < book->entries->len; i++)
     {
       Entry *entry = book->entries->pdata[i];
-      if (inf_peer_id_equal (&entry->inviter, inviter))
-        entry->expires_unix_us = MIN (entry->expires_unix_us, now_unix_us);
+      if (entry->expires_unix_us <= now_unix_us
+          || (inviter && !inf_peer_id_equal (&entry->inviter, inviter)))
+        continue;
+      entry->expires_unix_us = now_unix_us;
+      n_open += !entry->is_spent;
     }
+  return n_open;
 }

@@ -57,7 +57,7 @@ gboolean inf_invite_book_gives_grant (InfInviteBook *book,
                                       const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES]);
 void inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                             const InfPeerId *subject, GBytes *certificate);
-void inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us);
+guint inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteBook, inf_invite_book_free)
 

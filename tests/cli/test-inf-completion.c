@@ -18,7 +18,8 @@ static void
 test_commands (void)
 {
   assert_offers ("gri", "grid");
-  assert_offers ("grid ", "create invite join leave members remove appoint dismiss inviters");
+  assert_offers ("grid ",
+                 "create invite withdraw join leave members remove appoint dismiss inviters");
   assert_offers ("job c", "cancel");
   assert_offers ("nothing ", "");
   assert_offers ("credits h", "history");

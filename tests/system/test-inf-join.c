@@ -2,6 +2,7 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
+#include "discovery/identity/inf-invite-book.h"
 #include "discovery/identity/inf-invite.h"
 
 #include <fcntl.h>
@@ -43,6 +44,10 @@ test_an_invite_works_once (void)
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   join_and_be_refused (grid, "ash", token, "this invite is used up");
+
+  g_autofree char *withdrawn = grid_invite (grid);
+  grid_must (grid, "oak", "grid", "withdraw", NULL);
+  join_and_be_refused (grid, "ash", withdrawn, "has expired");
 }
 
 /* Nobody is there to type anything, and the founder may start last. */
@@ -368,6 +373,16 @@ test_an_inviter_invites_and_removes (void)
   grid_await_peer_state (grid, "elm", "ash", "alive");
   g_autoptr (JsonNode) status = grid_json (grid, "ash", "status", NULL);
   const char *ash = grid_text (status, "id");
+
+  /* An inviter withdraws its own, the founder everybody's; that makes room in the book. */
+  grid_must (grid, "oak", "grid", "invite", "--uses", "3", NULL);
+  g_autofree char *most = g_strdup_printf ("%d", INF_INVITE_BOOK_MAX_ENTRIES - 5);
+  grid_must (grid, "elm", "grid", "invite", "--uses", most, NULL);
+  grid_refused (grid, 1, "grid withdraw", "elm", "grid", "invite", NULL);
+  grid_must (grid, "elm", "grid", "withdraw", NULL);
+  grid_must (grid, "elm", "grid", "invite", NULL);
+  g_autoptr (GridResult) withdrawn = grid_call (grid, "oak", "grid", "withdraw", NULL);
+  g_assert_nonnull (strstr (withdrawn->err, "for 4 nodes"));
 
   grid_refused (grid, 1, "chooses the inviters", "elm", "grid", "appoint", ash, NULL);
   grid_refused (grid, 1, "founder can't be removed", "elm", "grid", "remove", "oak", NULL);
