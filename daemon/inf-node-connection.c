@@ -37,18 +37,6 @@ is_reachable (InfNode *self)
   return FALSE;
 }
 
-/* A founder that has issued no certificate but its own waits for nobody. */
-static gboolean
-nobody_joined (InfNode *self)
-{
-  g_autoptr (GPtrArray) issued = NULL;
-
-  if (!self->membership || !inf_membership_is_founder (self->membership))
-    return FALSE;
-  issued = inf_membership_list_issued (self->membership);
-  return issued->len <= 1;
-}
-
 /* Time alone changes a state only while others are looked for. */
 static gboolean
 on_state_timer (gpointer user_data)
@@ -82,7 +70,7 @@ inf_node_update_state (InfNode *self)
     .identity = inf_identity_get_state (self->identity),
     .is_member = self->membership != NULL,
     .is_up = self->session != NULL,
-    .is_alone = nobody_joined (self),
+    .is_alone = inf_node_is_only_member (self),
     .disconnecting = inf_departure_get_stage (self->departure),
   };
   guint known;

@@ -25,12 +25,14 @@ default_name (InfNode *self)
   return inf_name_is_valid (name) ? g_steal_pointer (&name) : g_strdup ("node");
 }
 
-static gboolean
-is_alone (InfNode *self)
+/* Gossip can't tell: it does not know members that are switched off. */
+gboolean
+inf_node_is_only_member (InfNode *self)
 {
-  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_session_get_gossip (self->session));
-
-  return inf_membership_is_founder (self->membership) && peers->len <= 1;
+  if (!self->membership || !inf_membership_is_founder (self->membership))
+    return FALSE;
+  g_autoptr (GPtrArray) issued = inf_membership_list_issued (self->membership);
+  return issued->len <= 1;
 }
 
 /* A lease that is stopped but not closed yet may still be hashing its outputs. */
@@ -49,7 +51,7 @@ make_room (InfNode *self, GError **error)
 {
   if (!self->membership)
     return TRUE;
-  if (!self->session || !is_alone (self))
+  if (!self->session || !inf_node_is_only_member (self))
     {
       InfGrid *grid = inf_membership_get_grid (self->membership);
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
@@ -181,7 +183,7 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
       g_task_return_error (task, error);
       return;
     }
-  if (node->membership && !(node->session && is_alone (node)))
+  if (node->membership && !(node->session && inf_node_is_only_member (node)))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
                                "this node is in a grid; run “infinity grid leave” first");

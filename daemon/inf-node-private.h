@@ -73,4 +73,7 @@ void inf_node_init_sharing (InfNode *node);
 void inf_node_apply_verdict (InfNode *node);
 void inf_node_apply_limits (InfNode *node);
 
+/* inf-node-grid.c */
+gboolean inf_node_is_only_member (InfNode *self);
+
 G_END_DECLS

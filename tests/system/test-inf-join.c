@@ -210,6 +210,16 @@ test_an_issuer_that_is_away (void)
   grid_refused (grid, 3, "did not let this node in", "elm", "grid", "join", token, NULL);
 }
 
+static void
+test_a_grid_whose_members_are_off_is_kept (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_refused (grid, 1, "grid leave", "oak", "grid", "create", "other", NULL);
+}
+
 static char *
 stranger_program (void)
 {
@@ -448,6 +458,7 @@ add_tests (void)
   g_test_add_func ("/system/join/issuer-altered", test_an_invite_whose_issuer_was_altered);
   g_test_add_func ("/system/join/no-invite", test_what_is_no_invite);
   g_test_add_func ("/system/join/issuer-away", test_an_issuer_that_is_away);
+  g_test_add_func ("/system/join/members-off", test_a_grid_whose_members_are_off_is_kept);
   g_test_add_func ("/system/join/junk-gets-no-answer", test_junk_gets_no_answer);
   g_test_add_func ("/system/join/no-certificate", test_nobody_logs_in_without_a_certificate);
   g_test_add_func ("/system/join/two-grids-on-one-lan", test_two_grids_on_one_lan);
