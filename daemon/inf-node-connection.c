@@ -225,8 +225,7 @@ inf_node_drain (InfNode *node)
   if (!node->session)
     return TRUE;
   inf_session_set_draining (node->session, TRUE);
-  /* A lease that is over stays until its client has the outputs. */
-  return inf_session_is_idle (node->session) && inf_session_count_leases (node->session) == 0;
+  return inf_session_is_idle (node->session);
 }
 
 /* Nothing that was done with the key goes on. */

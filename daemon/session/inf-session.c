@@ -737,9 +737,7 @@ inf_session_close (InfSession *session)
 gboolean
 inf_session_is_idle (InfSession *session)
 {
-  InfLender *host = inf_session_get_lender (session);
-
-  return inf_lender_get_slots_used (host) == 0 && !inf_lender_is_collecting (host)
+  return inf_lender_is_idle (inf_session_get_lender (session))
          && inf_job_queue_is_idle (inf_session_get_jobs (session));
 }
 

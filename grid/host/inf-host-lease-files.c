@@ -344,6 +344,7 @@ static void
 collecting_free (Collecting *collecting)
 {
   collecting->lease->n_collecting--;
+  collecting->lease->offered_us = g_get_monotonic_time ();
   if (collecting->lease->copying == collecting->copy)
     collecting->lease->copying = NULL;
   inf_copy_unref (collecting->copy);

@@ -34,6 +34,7 @@ struct _InfHostLease
   InfStorePins *staged;    /* the program and the inputs, until they lie in the directory */
   InfStorePins *collected; /* the outputs; NULL before they were asked for */
   guint n_collecting;      /* threads that hash them now */
+  gint64 offered_us;       /* monotonic: when it stopped, or last listed its outputs */
   InfMovement movement;    /* of what is being staged; all zero when nothing is */
   InfCopy *copying;        /* how far a thread is with the directory; NULL without, borrowed */
   guint64 noted_bytes;     /* of the movement, when the meter last heard of it */
@@ -63,6 +64,7 @@ void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format
 /* pay/inf-host-lease-pay.c */
 void inf_host_lease_note_movement (InfHostLease *lease);
 gboolean inf_host_lease_open_claim (InfHostLease *lease, GError **error);
+gboolean inf_host_lease_is_in_use (InfHostLease *lease);
 void inf_host_lease_arm_timer (InfHostLease *lease);
 GBytes *inf_host_lease_make_bill (InfHostLease *lease);
 

@@ -290,6 +290,7 @@ finish_stop (InfHostLease *self)
 
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
+  self->offered_us = g_get_monotonic_time ();
   inf_meter_host_finish (self->meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
     self->ended_unix_us = g_get_real_time ();

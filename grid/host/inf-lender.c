@@ -836,23 +836,29 @@ inf_lender_list (InfLender *lender)
   return leases;
 }
 
-/**
- * inf_lender_is_collecting:
- * @lender: the lender
- *
- * Returns: whether a client waits for the list of its job's outputs
- */
-gboolean
-inf_lender_is_collecting (InfLender *lender)
+static gboolean
+has_lease_that (InfLender *lender, gboolean (*matches) (InfHostLease *))
 {
   GHashTableIter iter;
   gpointer lease;
 
   g_hash_table_iter_init (&iter, lender->leases);
   while (g_hash_table_iter_next (&iter, NULL, &lease))
-    if (inf_host_lease_is_collecting (lease))
+    if (matches (lease))
       return TRUE;
   return FALSE;
+}
+
+/**
+ * inf_lender_is_idle:
+ * @lender: the lender
+ *
+ * Returns: whether no job runs here, and no client is taking outputs home
+ */
+gboolean
+inf_lender_is_idle (InfLender *lender)
+{
+  return !has_lease_that (lender, inf_host_lease_is_in_use);
 }
 
 static void
@@ -904,7 +910,7 @@ on_patience_over (gpointer user_data)
   InfLender *self = user_data;
   g_autoptr (GPtrArray) leases = inf_lender_list (self);
 
-  if (inf_lender_is_collecting (self))
+  if (has_lease_that (self, inf_host_lease_is_collecting))
     return G_SOURCE_CONTINUE;
   self->patience_timer = 0;
   for (guint i = 0; i < leases->len; i++)

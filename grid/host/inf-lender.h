@@ -45,7 +45,7 @@ guint inf_lender_get_slots_used (InfLender *lender);
 GPtrArray *inf_lender_list (InfLender *lender);
 InfHostLease *inf_lender_lookup (InfLender *lender, const guint8 *lease_id);
 
-gboolean inf_lender_is_collecting (InfLender *lender);
+gboolean inf_lender_is_idle (InfLender *lender);
 void inf_lender_end_all_async (InfLender *lender, const char *reason, GAsyncReadyCallback callback,
                                gpointer user_data);
 void inf_lender_wind_up_async (InfLender *lender, const char *reason, guint patience_ms,

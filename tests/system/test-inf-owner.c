@@ -181,6 +181,31 @@ test_disconnecting_stops_what_runs (void)
   grid_await_clean (grid);
 }
 
+/* They take longer than the ten seconds that clients get when an owner stops everything. */
+static void
+test_disconnecting_waits_for_outputs (void)
+{
+  g_assert_true (inf_lab_rate (grid->lab, "elm", 3, NULL));
+  g_autofree char *job = grid_submit (grid, "oak", payload, "output", "8", NULL);
+
+  grid_await_state (grid, "oak", job, "collecting");
+  grid_must (grid, "elm", "disconnect", "--finish", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  await_connection ("offline");
+  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  grid_must (grid, "elm", "connect", NULL);
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+}
+
+static void
+test_disconnecting_gives_a_vanished_client_up (void)
+{
+  g_free (run_here ());
+  grid_signal_node (grid, "oak", SIGKILL);
+  grid_must (grid, "elm", "disconnect", "--finish", NULL);
+  grid_poll (has_connection, (gpointer) "offline", 3 * GRID_TIMEOUT_MS, "offline");
+}
+
 typedef struct
 {
   char *lease;
@@ -222,6 +247,13 @@ add_tests (void)
   payload = grid_payload ();
   grid_set_hosting (grid, "oak", FALSE);
 #define ADD(path, func) g_test_add_func ("/system/owner/" path, func)
+  if (g_test_slow ())
+    {
+      ADD ("disconnecting-waits-for-outputs", test_disconnecting_waits_for_outputs);
+      ADD ("disconnecting-gives-a-vanished-client-up",
+           test_disconnecting_gives_a_vanished_client_up);
+      return;
+    }
   ADD ("a-pause-lets-jobs-finish", test_a_pause_lets_jobs_finish);
   ADD ("a-pause-stops-jobs-where-the-owner-says-so",
        test_a_pause_stops_jobs_where_the_owner_says_so);

@@ -37,6 +37,17 @@ is_being_fetched (InfHostLease *self)
   return self->collected && served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
 }
 
+/* Whether it runs or will, or its client is taking the outputs home. One that has been silent for a
+ * minute is not. */
+gboolean
+inf_host_lease_is_in_use (InfHostLease *lease)
+{
+  if (lease->state != INF_HOST_LEASE_STOPPED)
+    return lease->state < INF_HOST_LEASE_STOPPED;
+  return lease->n_collecting > 0 || is_being_fetched (lease)
+         || (lease->sandbox && g_get_monotonic_time () - lease->offered_us < FETCHING_US);
+}
+
 static gint64
 expiry_us (InfHostLease *self)
 {
