@@ -17,6 +17,7 @@ struct _InfInviteFile
   InfNode *node; /* NULL once nobody wants it any more */
   char *path;
   char *name_path; /* may hold the name to join by */
+  char *problem;   /* as last logged: it may last for days */
   guint timer;
 };
 
@@ -27,6 +28,7 @@ unref (InfInviteFile *file)
 {
   if (!g_atomic_ref_count_dec (&file->ref_count))
     return;
+  g_free (file->problem);
   g_free (file->path);
   g_free (file->name_path);
   g_free (file);
@@ -52,8 +54,12 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (is_member)
     g_message ("joined by the invite in %s", file->path);
-  else
-    g_message ("the invite in %s: %s", file->path, error->message);
+  else if (g_strcmp0 (file->problem, error->message) != 0)
+    {
+      g_message ("the invite in %s: %s", file->path, error->message);
+      g_free (file->problem);
+      file->problem = g_strdup (error->message);
+    }
   if (is_member || !may_work_later (error))
     {
       g_unlink (file->path);

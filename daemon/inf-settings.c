@@ -38,12 +38,12 @@ static guint64
 read_number (GKeyFile *file, const char *group, const char *key, guint64 fallback, guint64 max,
              GError **error)
 {
-  g_autoptr (GError) local_error = NULL;
+  g_autofree char *text = g_key_file_get_value (file, group, key, NULL);
+  guint64 value;
 
-  if (*error || !g_key_file_has_key (file, group, key, NULL))
+  if (*error || !text)
     return fallback;
-  guint64 value = g_key_file_get_uint64 (file, group, key, &local_error);
-  if (!local_error && value <= max)
+  if (g_ascii_string_to_unsigned (g_strstrip (text), 10, 0, max, &value, NULL))
     return value;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                "settings.ini: [%s] %s is not a number from 0 to %" G_GUINT64_FORMAT, group, key,
@@ -269,6 +269,26 @@ read_internet (GKeyFile *file, InfInternetPolicy *policy, GError **error)
       = read_number (file, "internet", "volume", policy->volume_bytes, G_MAXINT64, error);
 }
 
+static GKeyFile *make_key_file (const InfSettings *settings);
+
+/* A mistyped rule would lend the machine when its owner does not want that. It is no error, as a
+ * later release may have written the file. [join] is for the package's first start. */
+static void
+report_unknown_keys (GKeyFile *file)
+{
+  g_autoptr (GKeyFile) known = make_key_file (&defaults);
+  g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
+
+  for (char **group = groups; *group; group++)
+    {
+      g_auto (GStrv) keys = g_key_file_get_keys (file, *group, NULL, NULL);
+
+      for (char **key = keys; *key && !g_str_equal (*group, "join"); key++)
+        if (!g_key_file_has_key (known, *group, *key, NULL))
+          g_message ("settings.ini: [%s] %s is unknown, and ignored", *group, *key);
+    }
+}
+
 /**
  * inf_settings_load:
  * @settings: (out caller-allocates): the settings; where the file is silent, the defaults
@@ -290,6 +310,7 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
       return FALSE;
     }
   g_clear_error (&local_error);
+  report_unknown_keys (file);
 
   read.port = (guint16)read_number (file, "node", "port", read.port, G_MAXUINT16, &local_error);
   read.connected = read_boolean (file, "node", "connected", read.connected, &local_error);
@@ -395,18 +416,10 @@ write_rules (GKeyFile *file, const InfSettings *settings)
   g_key_file_set_boolean (file, "rules", "paused-stops", settings->snooze_stops);
 }
 
-/**
- * inf_settings_save:
- * @settings: the settings
- * @state_dir: the node's state directory
- * @error: #INF_ERROR_FAILED
- */
-gboolean
-inf_settings_save (const InfSettings *settings, const char *state_dir, GError **error)
+static GKeyFile *
+make_key_file (const InfSettings *settings)
 {
-  g_autofree char *path = settings_path (state_dir);
-  g_autoptr (GKeyFile) file = g_key_file_new ();
-  g_autoptr (GError) local_error = NULL;
+  GKeyFile *file = g_key_file_new ();
 
   g_key_file_set_uint64 (file, "node", "port", settings->port);
   g_key_file_set_boolean (file, "node", "connected", settings->connected);
@@ -434,6 +447,22 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
   g_key_file_set_string (file, "internet", "ports", settings->internet.ports);
   g_key_file_set_uint64 (file, "internet", "rate", settings->internet.rate_bytes_s);
   g_key_file_set_uint64 (file, "internet", "volume", settings->internet.volume_bytes);
+  return file;
+}
+
+/**
+ * inf_settings_save:
+ * @settings: the settings
+ * @state_dir: the node's state directory
+ * @error: #INF_ERROR_FAILED
+ */
+gboolean
+inf_settings_save (const InfSettings *settings, const char *state_dir, GError **error)
+{
+  g_autofree char *path = settings_path (state_dir);
+  g_autoptr (GKeyFile) file = make_key_file (settings);
+  g_autoptr (GError) local_error = NULL;
+
   if (g_key_file_save_to_file (file, path, &local_error))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);

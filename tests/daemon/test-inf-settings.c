@@ -114,6 +114,19 @@ test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_a_mistyped_key_is_named (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, "settings.ini", NULL);
+  InfSettings settings;
+
+  g_assert_true (
+      g_file_set_contents (path, "[join]\nname=a\n[rules]\nbusy-percent=5 \nidle=9\n", -1, NULL));
+  g_test_expect_message (NULL, G_LOG_LEVEL_MESSAGE, "*[rules] idle is unknown*");
+  g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
+  g_test_assert_expected_messages ();
+}
+
+static void
 test_limits_are_checked (Fixture *fixture, gconstpointer data)
 {
   const InfSettings good = { .slots = 1024, .grace_s = 30 };
@@ -155,6 +168,7 @@ main (int argc, char **argv)
   ADD ("what-is-saved-is-loaded", test_what_is_saved_is_loaded);
   ADD ("what-can-not-be-read-is-named", test_what_can_not_be_read_is_named);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);
+  ADD ("a-mistyped-key-is-named", test_a_mistyped_key_is_named);
   ADD ("limits-are-checked", test_limits_are_checked);
   ADD ("a-directory-that-is-gone-is-told", test_a_directory_that_is_gone_is_told);
   return g_test_run ();
