@@ -190,7 +190,8 @@
     <method name="Disconnect">
       <arg name="how" type="s" direction="in"/>
     </method>
-    <!-- Has another member dial this node's TCP port; takes up to 6 s. MEMBER: its name, "" if none could be asked. -->
+    <!-- Has another member dial this node's TCP port; takes up to 6 s, and a success holds for a minute.
+         MEMBER: its name, "" if none could be asked. -->
     <method name="CheckPort">
       <arg name="member" type="s" direction="out"/>
       <arg name="is_reached" type="b" direction="out"/>

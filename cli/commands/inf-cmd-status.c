@@ -164,11 +164,13 @@ collect_jobs_and_credits (GVariantDict *row, InfClient *client, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
-  g_autoptr (GVariant) active = NULL;
+  g_autoptr (GVariant) none = NULL;
+  guint n_active;
 
-  if (!credits || !inf_dbus_jobs1_call_list_sync (jobs, "active", &active, NULL, error))
+  if (!credits
+      || !inf_dbus_jobs1_call_list_range_sync (jobs, "active", 0, 0, &n_active, &none, NULL, error))
     return FALSE;
-  g_variant_dict_insert (row, "jobs-active", "u", (guint32)g_variant_n_children (active));
+  g_variant_dict_insert (row, "jobs-active", "u", n_active);
   g_variant_dict_insert (row, "balance", "x", inf_dbus_credits1_get_balance (credits));
   g_variant_dict_insert (row, "escrowed", "x", inf_dbus_credits1_get_escrowed (credits));
   return TRUE;

@@ -1,6 +1,7 @@
 #include "daemon/session/inf-port-check.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-name.h"
 
 /* Whether others reach this node's port. A firewall lets replies in, so gossip and the links that
  * this node dials look healthy behind it; only a member that dials back can tell.
@@ -12,12 +13,17 @@
 #define DIAL_TIMEOUT_MS 4000
 #define CALL_TIMEOUT_MS 6000
 #define MAX_DIALS 32
+/* Who watches the status shall not cause two handshakes each time. A failure is always tried anew.
+ */
+#define SUCCESS_HOLDS_US G_TIME_SPAN_MINUTE
 
 typedef struct
 {
   InfLinks *links;
   InfGossip *gossip;
   guint n_dials;
+  char reached_by[INF_NAME_MAX_BYTES + 1];
+  gint64 reached_until_us;
 } Server;
 
 typedef struct
@@ -75,6 +81,7 @@ inf_port_check_serve (InfLinks *links, InfGossip *gossip)
   Server *server = g_rc_box_new (Server);
 
   *server = (Server){ links, gossip };
+  g_object_set_data_full (G_OBJECT (links), METHOD, g_rc_box_acquire (server), g_rc_box_release);
   inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_check_asked, server,
                         g_rc_box_release);
 }
@@ -86,13 +93,19 @@ on_check_answered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
   gsize size = 0;
   const guint8 *data = reply ? g_bytes_get_data (reply, &size) : NULL;
+  Server *server = g_object_get_data (source, METHOD);
 
+  if (size > 0 && data[0] == 1)
+    {
+      g_strlcpy (server->reached_by, g_task_get_task_data (task), sizeof server->reached_by);
+      server->reached_until_us = g_get_monotonic_time () + SUCCESS_HOLDS_US;
+    }
   g_task_return_int (task, size > 0 ? data[0] : -1);
 }
 
 /**
  * inf_port_check_async:
- * @links: this node's
+ * @links: this node's, given to inf_port_check_serve() before
  * @gossip: this node's; one of the living members is asked, at random
  * @callback: when it has answered, after six seconds at most
  * @user_data: for @callback
@@ -104,8 +117,15 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
   const InfPeerInfo *chosen = NULL;
+  const Server *server = g_object_get_data (G_OBJECT (links), METHOD);
   int n_alive = 0;
 
+  if (g_get_monotonic_time () < server->reached_until_us)
+    {
+      g_task_set_task_data (task, g_strdup (server->reached_by), g_free);
+      g_task_return_int (task, 1);
+      return;
+    }
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerInfo *peer = peers->pdata[i];

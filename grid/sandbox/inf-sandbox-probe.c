@@ -9,6 +9,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #define WHY_NAMESPACES "without them a job can't be kept apart from this machine"
 #define WHY_NETWORK "a job's processes talk over a private network and nothing else"
@@ -135,6 +136,24 @@ inf_sandbox_probe_parse_line (const char *output, const char *name, char **ret_f
   return FALSE;
 }
 
+/* A system service and a container have no systemd of their user's that a bus could lead to. */
+static const char *
+find_cgroups_remedy (void)
+{
+  g_autofree char *path = g_strdup_printf ("/run/user/%u/systemd", (guint)getuid ());
+
+  return g_file_test (path, G_FILE_TEST_IS_DIR) ? INSTALL "dbus-user-session" : "";
+}
+
+static const char *
+find_folder_remedy (void)
+{
+  if (!g_file_test ("/dev/fuse", G_FILE_TEST_EXISTS)
+      && g_file_test ("/.dockerenv", G_FILE_TEST_EXISTS))
+    return "docker run --device /dev/fuse …";
+  return "sudo modprobe fuse; sudo chmod 666 /dev/fuse";
+}
+
 static gboolean
 probe_helper (InfSandboxReport *report)
 {
@@ -157,10 +176,10 @@ probe_helper (InfSandboxReport *report)
   add (report, "job-network", has_network, TRUE, error ? error->message : network, WHY_NETWORK,
        has_namespaces ? "sudo modprobe veth" : remedy);
   add (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups, WHY_CGROUPS,
-       INSTALL "dbus-user-session");
+       find_cgroups_remedy ());
   report->can_share_folder = inf_sandbox_probe_parse_line (printed, "shared-folder", &folder);
   add (report, "shared-folder", report->can_share_folder, FALSE, error ? error->message : folder,
-       WHY_FOLDER, has_namespaces ? "sudo modprobe fuse; sudo chmod 666 /dev/fuse" : remedy);
+       WHY_FOLDER, has_namespaces ? find_folder_remedy () : remedy);
   return has_namespaces && has_network;
 }
 

@@ -431,7 +431,7 @@ static void
 test_status_finds_a_closed_port (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
-  g_autoptr (GridResult) open = grid_call (grid, "elm", "status", NULL);
+  g_autoptr (GridResult) open = grid_call (grid, "oak", "status", NULL);
 
   g_assert_null (strstr (open->err, "can't reach"));
   g_assert_cmpint (

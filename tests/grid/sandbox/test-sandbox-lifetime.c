@@ -353,7 +353,9 @@ test_the_probe_says_what_this_machine_can_do (void)
 
       g_test_message ("%s: %s", each->name, each->found);
       g_assert_true (each->works || !each->needed);
-      g_assert_true (each->works == (*each->remedy == '\0'));
+      /* without a systemd of the user's, nothing gives control groups */
+      if (each->works || !g_str_equal (each->name, "cgroups"))
+        g_assert_true (each->works == (*each->remedy == '\0'));
     }
   g_assert_true (report->can_contain);
 }
