@@ -33,6 +33,7 @@ G_DEFINE_FINAL_TYPE (InfAgentCall, inf_agent_call, G_TYPE_OBJECT)
 enum
 {
   CANCELLED,
+  RETURNED,
   N_SIGNALS,
 };
 
@@ -69,6 +70,8 @@ inf_agent_call_class_init (InfAgentCallClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_agent_call_finalize;
   signals[CANCELLED] = g_signal_new ("cancelled", INF_TYPE_AGENT_CALL, G_SIGNAL_RUN_LAST, 0, NULL,
                                      NULL, NULL, G_TYPE_NONE, 0);
+  signals[RETURNED] = g_signal_new ("returned", INF_TYPE_AGENT_CALL, G_SIGNAL_RUN_LAST, 0, NULL,
+                                    NULL, NULL, G_TYPE_NONE, 1, G_TYPE_INT);
 }
 
 static void
@@ -167,8 +170,7 @@ on_event (int fd, GIOCondition condition, gpointer user_data)
   /* An agent speaks once; whatever comes later is its end. */
   if (self->open)
     {
-      finish (self);
-      g_signal_emit (self, signals[CANCELLED], 0);
+      inf_agent_call_cancel (self);
       return G_SOURCE_REMOVE;
     }
   gssize size = receive (self, buffer);
@@ -199,6 +201,37 @@ inf_agent_call_new (int fd, GMainContext *context, InfAgentCallFunc received,
   g_source_set_callback (self->watching, G_SOURCE_FUNC (on_event), self, NULL);
   g_source_attach (self->watching, context);
   return self;
+}
+
+/**
+ * inf_agent_call_new_direct:
+ * @host_index: the participant on which the command is wanted
+ * @command_line: as for inf_agent_call_get_command_line()
+ * @fds: (array fixed-size=3) (transfer full): its in, out and err
+ *
+ * Returns: (transfer full): a call that this process makes itself, with no agent
+ */
+InfAgentCall *
+inf_agent_call_new_direct (guint host_index, const char *command_line, const int fds[3])
+{
+  InfAgentCall *self = g_object_new (INF_TYPE_AGENT_CALL, NULL);
+
+  self->host_index = host_index;
+  self->command_line = g_strdup (command_line);
+  memcpy (self->streams, fds, sizeof self->streams);
+  self->open = TRUE;
+  return self;
+}
+
+/**
+ * inf_agent_call_cancel:
+ * @self: a call whose answer nobody waits for any more; emits `cancelled`
+ */
+void
+inf_agent_call_cancel (InfAgentCall *self)
+{
+  finish (self);
+  g_signal_emit (self, signals[CANCELLED], 0);
 }
 
 /**
@@ -276,7 +309,9 @@ inf_agent_call_return (InfAgentCall *self, int exit_status, const char *message)
   reply[0] = (char)exit_status;
   if (length > 0)
     memcpy (reply + 1, message, length);
-  if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+  if (self->fd < 0)
+    g_signal_emit (self, signals[RETURNED], 0, exit_status);
+  else if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
     g_debug ("an agent went away before its answer");
   finish (self);
 }

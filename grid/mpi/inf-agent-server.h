@@ -14,10 +14,14 @@ G_DECLARE_FINAL_TYPE (InfAgentCall, inf_agent_call, INF, AGENT_CALL, GObject)
  *
  * Signals:
  * `cancelled`: the agent died before it had an answer; whatever runs for it should stop.
+ * `returned` (int exit_status): the answer to a call that has no agent.
  */
+InfAgentCall *inf_agent_call_new_direct (guint host_index, const char *command_line,
+                                         const int fds[3]);
 guint inf_agent_call_get_host_index (InfAgentCall *call);
 const char *inf_agent_call_get_command_line (InfAgentCall *call);
 int inf_agent_call_steal_fd (InfAgentCall *call, guint stream);
+void inf_agent_call_cancel (InfAgentCall *call);
 void inf_agent_call_return (InfAgentCall *call, int exit_status, const char *message);
 
 #define INF_TYPE_AGENT_SERVER (inf_agent_server_get_type ())

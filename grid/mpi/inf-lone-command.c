@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* One process that has no way to MPI needs neither mpiexec nor its daemon, which take longer than
- * all the rest of a short job. The agent stands in for the one, and infinity-tee for the other:
+ * all the rest of a short job. infinityd stands in for the one, and infinity-tee for the other:
  *
  *   alone 'NAME=VALUE'… '/job/program' 'ARGUMENT'…
  *
@@ -27,17 +27,16 @@ append_words (GString *line, const char *const *words)
  * inf_lone_command_write:
  * @launch: of one process, by an absolute path
  *
- * Returns: (transfer full) (nullable): what to run in the launcher's sandbox; %NULL when its
+ * Returns: (transfer full) (nullable): the command line for its host; %NULL when its
  *   arguments are too long for that
  */
-char **
+char *
 inf_lone_command_write (const InfLaunch *launch)
 {
   static const char *const rank[]
       = { "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1", "OMPI_COMM_WORLD_LOCAL_RANK=0",
           "OMPI_COMM_WORLD_LOCAL_SIZE=1", NULL };
   g_autoptr (GString) line = g_string_new (INF_LONE_COMMAND_PREFIX);
-  g_autofree char *host = inf_sandbox_address_text (launch->hosts[0].index);
 
   append_words (line, launch->env);
   append_words (line, rank);
@@ -45,7 +44,7 @@ inf_lone_command_write (const InfLaunch *launch)
   append_words (line, launch->args);
   if (line->len > INF_DAEMON_COMMAND_MAX_BYTES)
     return NULL;
-  return g_strdupv ((char *[]){ (char *)INF_SANDBOX_AGENT_PATH, host, line->str, NULL });
+  return g_strdup (line->str);
 }
 
 /**

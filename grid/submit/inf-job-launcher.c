@@ -10,6 +10,7 @@
 #include <gio/gunixinputstream.h>
 #include <glib-unix.h>
 #include <glib/gstdio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* In one turn of the main loop, which looks at each line. */
@@ -27,6 +28,13 @@ struct _InfJobLauncher
   GInputStream *errors; /* the read end of mpiexec's standard error */
   InfMpiexecOutput *printed;
   GPtrArray *stop_waiters; /* of GTask; NULL while nobody waits for the stop */
+
+  /* in the place of sandbox and agents */
+  char *lone_command;      /* NULL: mpiexec is needed */
+  InfAgentCall *lone_call; /* while it runs */
+  GTask *lone_run;         /* likewise */
+  InfAgentFunc agent_func;
+  gpointer agent_data;
 };
 
 G_DEFINE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, G_TYPE_OBJECT)
@@ -52,6 +60,7 @@ inf_job_launcher_finalize (GObject *object)
   g_clear_pointer (&self->printed, inf_mpiexec_output_free);
   g_clear_pointer (&self->job, inf_job_unref);
   g_clear_pointer (&self->work_dir, g_free);
+  g_free (self->lone_command);
   G_OBJECT_CLASS (inf_job_launcher_parent_class)->finalize (object);
 }
 
@@ -67,6 +76,43 @@ inf_job_launcher_class_init (InfJobLauncherClass *klass)
 static void
 inf_job_launcher_init (InfJobLauncher *self)
 {
+}
+
+/* Each rank has one slot. Libraries with threads would take every processor that they see, which
+ * are all of the host's. */
+static char **
+make_env (const InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
+    g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
+  g_strv_builder_addv (builder, (const char **)spec->env);
+  return g_strv_builder_end (builder);
+}
+
+/* One's own program lies among its files, where it finds what it needs. */
+static char *
+find_on_hosts (const InfJobSpec *spec, const char *program)
+{
+  g_autofree char *place = inf_job_spec_find_place (spec, program);
+
+  if (g_path_is_absolute (program))
+    return g_build_filename (INF_SANDBOX_JOB_DIR, place, NULL);
+  return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
+                                             : g_build_filename ("/app", place, NULL);
+}
+
+static char *
+write_lone_command (const InfJobSpec *spec)
+{
+  g_auto (GStrv) env = make_env (spec);
+  g_autofree char *program = find_on_hosts (spec, spec->program);
+  InfLaunch launch = { .program = program,
+                       .args = (const char *const *)spec->args,
+                       .env = (const char *const *)env };
+
+  return inf_lone_command_write (&launch);
 }
 
 /* The launcher reaches every host, and holds no ranks. */
@@ -94,17 +140,19 @@ make_sandbox (InfJobLauncher *self, const char *job_dir)
  * @job: a job whose attempt has its hosts
  * @mpi: (nullable): this machine's Open MPI; without, nothing can be prepared
  * @work_dir: an empty directory for the launcher's own files, on this machine
+ * @is_alone: whether the job is one process that can do without mpiexec
  *
  * Returns: (transfer full): a launcher that has started nothing
  */
 InfJobLauncher *
-inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir)
+inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir, gboolean is_alone)
 {
   InfJobLauncher *self = g_object_new (INF_TYPE_JOB_LAUNCHER, NULL);
 
   self->job = inf_job_ref (job);
   self->mpi = mpi;
   self->work_dir = g_strdup (work_dir);
+  self->lone_command = is_alone ? write_lone_command (inf_job_get_spec (job)) : NULL;
   return self;
 }
 
@@ -112,7 +160,8 @@ inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir)
  * inf_job_launcher_get_sandbox:
  * @launcher: a launcher
  *
- * Returns: (transfer none) (nullable): its sandbox, from inf_job_launcher_prepare_async() on
+ * Returns: (transfer none) (nullable): its sandbox, from inf_job_launcher_prepare_async() on, if it
+ * needs one
  */
 InfSandbox *
 inf_job_launcher_get_sandbox (InfJobLauncher *launcher)
@@ -160,6 +209,13 @@ inf_job_launcher_prepare_async (InfJobLauncher *launcher, InfAgentFunc agent_fun
                                "this machine has no Open MPI any more");
       return;
     }
+  if (launcher->lone_command)
+    {
+      launcher->agent_func = agent_func;
+      launcher->agent_data = agent_data;
+      g_task_return_boolean (task, TRUE);
+      return;
+    }
   if (g_mkdir_with_parents (job_dir, 0700) != 0 || g_mkdir_with_parents (agent_dir, 0700) != 0)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "%s: %s", launcher->work_dir,
@@ -183,33 +239,8 @@ inf_job_launcher_prepare_finish (InfJobLauncher *launcher, GAsyncResult *result,
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
-/* Each rank has one slot. Libraries with threads would take every processor that they see, which
- * are all of the host's. */
 static char **
-make_env (const InfJobSpec *spec)
-{
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-
-  if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
-    g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
-  g_strv_builder_addv (builder, (const char **)spec->env);
-  return g_strv_builder_end (builder);
-}
-
-/* One's own program lies among its files, where it finds what it needs. */
-static char *
-find_on_hosts (const InfJobSpec *spec, const char *program)
-{
-  g_autofree char *place = inf_job_spec_find_place (spec, program);
-
-  if (g_path_is_absolute (program))
-    return g_build_filename (INF_SANDBOX_JOB_DIR, place, NULL);
-  return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
-                                             : g_build_filename ("/app", place, NULL);
-}
-
-static char **
-launch_argv (InfJobLauncher *self, gboolean is_alone, GError **error)
+launch_argv (InfJobLauncher *self, GError **error)
 {
   InfJobSpec *spec = inf_job_get_spec (self->job);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -243,8 +274,7 @@ launch_argv (InfJobLauncher *self, gboolean is_alone, GError **error)
     .n_further = spec->commands->len,
     .mpi = self->mpi,
   };
-  char **lone = is_alone ? inf_lone_command_write (&launch) : NULL;
-  return lone ? lone : inf_launch_argv (&launch, error);
+  return inf_launch_argv (&launch, error);
 }
 
 /* The run is over when mpiexec has ended and everything it printed was read: the pipe's other end
@@ -326,6 +356,49 @@ on_exited (GObject *source, GAsyncResult *result, gpointer user_data)
   return_when_over (task);
 }
 
+static void
+tell_lone_exit (gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  Run *run = g_task_get_task_data (task);
+
+  run->has_exited = TRUE;
+  return_when_over (task);
+}
+
+/* From the main loop, as mpiexec's end is told: who stops the launcher is not called back
+ * meanwhile. */
+static void
+end_lone_run (InfJobLauncher *self, int wait_status)
+{
+  Run *run = g_task_get_task_data (self->lone_run);
+
+  run->wait_status = wait_status;
+  g_timeout_add_once (0, tell_lone_exit, g_steal_pointer (&self->lone_run));
+  g_clear_object (&self->lone_call);
+}
+
+static void
+on_lone_returned (InfAgentCall *call, int exit_status, gpointer user_data)
+{
+  end_lone_run (user_data, W_EXITCODE (exit_status & 0xff, 0));
+}
+
+/* @fds: (transfer full) */
+static void
+run_alone (InfJobLauncher *self, GTask *task, int fds[3])
+{
+  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
+
+  if (fds[0] < 0)
+    fds[0] = open ("/dev/null", O_RDONLY | O_CLOEXEC);
+  self->lone_run = g_object_ref (task);
+  self->lone_call = inf_agent_call_new_direct (host->index, self->lone_command, fds);
+  fds[0] = fds[1] = fds[2] = -1;
+  g_signal_connect (self->lone_call, "returned", G_CALLBACK (on_lone_returned), self);
+  self->agent_func (self->lone_call, self->agent_data);
+}
+
 static GInputStream *
 open_output (int *ret_write_fd, GError **error)
 {
@@ -341,19 +414,17 @@ open_output (int *ret_write_fd, GError **error)
  * inf_job_launcher_run_async:
  * @launcher: a prepared launcher
  * @stdin_fd: (transfer full): what rank 0 reads as its standard input; -1 for nothing
- * @is_alone: whether the job is one process that can do without mpiexec
  * @cancellable: (nullable): gives up waiting; inf_job_launcher_stop_async() ends the program
  * @callback: when mpiexec has ended and its output was read
  * @user_data: for @callback
  */
 void
-inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, gboolean is_alone,
-                            GCancellable *cancellable, GAsyncReadyCallback callback,
-                            gpointer user_data)
+inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
+                            GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (launcher, cancellable, callback, user_data);
   GError *error = NULL;
-  g_auto (GStrv) argv = launch_argv (launcher, is_alone, &error);
+  g_auto (GStrv) argv = launch_argv (launcher, &error);
   int fds[3] = { stdin_fd, -1, -1 };
   g_autoptr (GInputStream) output = argv ? open_output (&fds[1], &error) : NULL;
 
@@ -365,9 +436,12 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, gboolean is_
       run->n_open = 2;
       g_task_set_task_data (task, run, (GDestroyNotify)run_free);
       launcher->printed = inf_mpiexec_output_new (launcher->mpi);
-      inf_sandbox_exec_async (launcher->sandbox, (const char *const *)argv, NULL,
-                              INF_SANDBOX_JOB_DIR, fds, cancellable, on_exited,
-                              g_object_ref (task));
+      if (launcher->lone_command)
+        run_alone (launcher, task, fds);
+      else
+        inf_sandbox_exec_async (launcher->sandbox, (const char *const *)argv, NULL,
+                                INF_SANDBOX_JOB_DIR, fds, cancellable, on_exited,
+                                g_object_ref (task));
       read_output (task, output);
       read_output (task, launcher->errors);
     }
@@ -428,6 +502,11 @@ inf_job_launcher_stop_async (InfJobLauncher *launcher, GAsyncReadyCallback callb
 {
   g_autoptr (GTask) task = g_task_new (launcher, NULL, callback, user_data);
 
+  if (launcher->lone_call)
+    {
+      inf_agent_call_cancel (launcher->lone_call);
+      end_lone_run (launcher, SIGKILL);
+    }
   if (launcher->agents)
     inf_agent_server_stop (launcher->agents);
   if (!launcher->sandbox)

@@ -16,14 +16,15 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * InfJobLauncher:
  *
  * `mpiexec` of one attempt of a job, in a sandbox of its own on the submitter's machine: the job
- * network's participant 1.
+ * network's participant 1. A lone process without MPI needs neither.
  *
  * Signals:
  * `output` (GBytes *data, gboolean is_error): what the program printed, and whether to standard
  * error
  */
 
-InfJobLauncher *inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir);
+InfJobLauncher *inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir,
+                                      gboolean is_alone);
 
 InfSandbox *inf_job_launcher_get_sandbox (InfJobLauncher *launcher);
 
@@ -33,9 +34,8 @@ void inf_job_launcher_prepare_async (InfJobLauncher *launcher, InfAgentFunc agen
 gboolean inf_job_launcher_prepare_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                           GError **error);
 
-void inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, gboolean is_alone,
-                                 GCancellable *cancellable, GAsyncReadyCallback callback,
-                                 gpointer user_data);
+void inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
+                                 GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_job_launcher_run_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                       int *ret_wait_status, GError **error);
 

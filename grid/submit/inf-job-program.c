@@ -31,7 +31,6 @@ struct _InfJobProgram
   char *work_dir;
   InfJobLauncher *launcher;
   InfJobSeat *seat;
-  gboolean needs_mpi;
   gboolean launcher_is_ready;
   gboolean launch_is_wanted;
   gboolean is_running;
@@ -373,6 +372,17 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
   answer_free (answer);
 }
 
+static gboolean
+can_run_alone (InfJobProgram *self)
+{
+  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &host->peer_id);
+
+  return inf_job_spec_count_ranks (inf_job_get_spec (self->job)) == 1
+         && inf_job_get_hosts (self->job)->len == 1 && info
+         && info->protocols.newest[INF_PROTOCOL_JOBS] >= 3;
+}
+
 /**
  * inf_job_program_prepare:
  * @participants: (element-type InfLeaseParticipant): the launcher, then the hosts
@@ -389,10 +399,9 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
       = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
   g_autoptr (GError) error = NULL;
 
-  self->needs_mpi = needs_mpi;
   self->work_dir = g_build_filename (self->context->state_dir, "launch", name, NULL);
-  self->launcher
-      = inf_job_launcher_new (self->job, inf_open_mpi_find (own->open_mpi_version), self->work_dir);
+  self->launcher = inf_job_launcher_new (self->job, inf_open_mpi_find (own->open_mpi_version),
+                                         self->work_dir, !needs_mpi && can_run_alone (self));
   self->launcher_is_ready = self->launch_is_wanted = FALSE;
   g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
   inf_job_launcher_prepare_async (self->launcher, on_agent, self,
@@ -553,17 +562,6 @@ open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
   return FALSE;
 }
 
-static gboolean
-can_run_alone (InfJobProgram *self)
-{
-  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &host->peer_id);
-
-  return !self->needs_mpi && inf_job_spec_count_ranks (inf_job_get_spec (self->job)) == 1
-         && inf_job_get_hosts (self->job)->len == 1 && info
-         && info->protocols.newest[INF_PROTOCOL_JOBS] >= 3;
-}
-
 static void
 run_program (InfJobProgram *self)
 {
@@ -579,8 +577,7 @@ run_program (InfJobProgram *self)
   if (self->log)
     inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
   self->is_running = TRUE;
-  inf_job_launcher_run_async (self->launcher, stdin_fd, can_run_alone (self), NULL,
-                              on_program_ended,
+  inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
                               answer_new (self, inf_job_get_round (self->job), NULL));
 }
 
