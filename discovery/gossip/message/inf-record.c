@@ -19,6 +19,7 @@ struct _InfRecord
   guint32 away_until_s;
   guint64 session;
   guint8 flags;
+  InfPeerInfo *info; /* NULL before inf_record_get_info() */
 };
 
 gboolean
@@ -176,6 +177,7 @@ inf_record_unref (InfRecord *record)
   if (!record || !g_atomic_ref_count_dec (&record->ref_count))
     return;
   g_clear_pointer (&record->bytes, g_bytes_unref);
+  inf_peer_info_unref (record->info);
   g_free (record);
 }
 
@@ -494,6 +496,23 @@ inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
   take_string (&info->open_mpi_version, body, INF_RECORD_FIELD_OPEN_MPI);
   g_strfreev (info->offers);
   g_variant_get_child (body, INF_RECORD_FIELD_OFFERS, "^as", &info->offers);
+}
+
+/**
+ * inf_record_get_info:
+ * @record: a record, which takes a kilobyte more from now on
+ *
+ * Returns: (transfer none): what inf_record_fill_info() writes, decoded only once
+ */
+const InfPeerInfo *
+inf_record_get_info (InfRecord *record)
+{
+  if (!record->info)
+    {
+      record->info = inf_peer_info_new ();
+      inf_record_fill_info (record, record->info);
+    }
+  return record->info;
 }
 
 /**

@@ -106,6 +106,7 @@ guint inf_record_get_targets (const InfRecord *record,
                               InfAddress ret_addresses[INF_RECORD_MAX_TARGETS]);
 guint inf_record_get_neighbours (const InfRecord *record,
                                  InfRecordNeighbour ret_neighbours[INF_RECORD_MAX_NEIGHBOURS]);
+const InfPeerInfo *inf_record_get_info (InfRecord *record);
 void inf_record_fill_info (const InfRecord *record, InfPeerInfo *info);
 
 gboolean inf_record_verify (const InfRecord *record);

@@ -465,6 +465,20 @@ list_addresses (const InfPeer *peer)
   return (char **)g_ptr_array_free (texts, FALSE);
 }
 
+/* Every plan and every status lists all peers, and decoding them is most of that. Only a large grid
+ * can't afford the memory. */
+static InfPeerInfo *
+read_record (InfRecord *record, const InfRoster *roster)
+{
+  const guint max_decoded = 256;
+
+  if (inf_roster_count_live (roster) <= max_decoded)
+    return inf_peer_info_copy (inf_record_get_info (record));
+  InfPeerInfo *info = inf_peer_info_new ();
+  inf_record_fill_info (record, info);
+  return info;
+}
+
 /**
  * inf_peer_to_info:
  * @peer: a peer
@@ -475,12 +489,11 @@ list_addresses (const InfPeer *peer)
 InfPeerInfo *
 inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 {
-  InfPeerInfo *info = inf_peer_info_new ();
+  InfPeerInfo *info = read_record (peer->record, roster);
   const InfContact *contact = inf_peer_get_contact (peer);
   InfRecordNeighbour neighbours[INF_RECORD_MAX_NEIGHBOURS];
   guint n_neighbours = inf_record_get_neighbours (peer->record, neighbours);
 
-  inf_record_fill_info (peer->record, info);
   info->certificate = inf_certificate_ref (peer->certificate);
   g_free (info->name);
   info->name = g_strdup (inf_certificate_get_name (peer->certificate));
