@@ -3,9 +3,14 @@
 #include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <sys/stat.h>
 #include <glob.h>
+#include <unistd.h>
+
+/* above the places of the standard streams and the filter */
+#define FIRST_FILE_FD 10
 
 /* Of /etc, what the loader and the C library read. */
 static const char *const etc_paths[] = {
@@ -33,6 +38,29 @@ add (GPtrArray *argv, const char *first, ...)
   for (const char *word = first; word; word = va_arg (words, const char *))
     g_ptr_array_add (argv, g_strdup (word));
   va_end (words);
+}
+
+/* Bubblewrap reads the whole mount table anew for every mount, so small files are copied instead.
+ */
+static void
+add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
+{
+  struct stat info;
+
+  if (stat (from, &info) != 0)
+    return;
+  int fd = S_ISREG (info.st_mode) ? open (from, O_RDONLY | O_CLOEXEC) : -1;
+  int high_fd = fd >= 0 ? fcntl (fd, F_DUPFD, FIRST_FILE_FD) : -1;
+  if (fd >= 0)
+    close (fd);
+  if (high_fd < 0)
+    {
+      add (argv, "--ro-bind", from, to, NULL);
+      return;
+    }
+  g_autofree char *number = g_strdup_printf ("%d", high_fd);
+  g_array_append_val (fds, high_fd);
+  add (argv, "--perms", "0644", "--file", number, to, NULL);
 }
 
 /* A merged /usr has /lib → usr/lib; an older system a directory of its own. */
@@ -83,7 +111,7 @@ hide_secrets (GPtrArray *argv, const char *path)
 }
 
 static void
-add_settings (GPtrArray *argv)
+add_settings (GPtrArray *argv, GArray *fds)
 {
   glob_t found = { 0 };
   struct stat info;
@@ -95,7 +123,7 @@ add_settings (GPtrArray *argv)
 
       if (stat (path, &info) != 0 || !is_public (&info))
         continue;
-      add (argv, "--ro-bind", path, path, NULL);
+      add_read_only (argv, fds, path, path);
       hide_secrets (argv, path);
     }
   globfree (&found);
@@ -112,18 +140,18 @@ add_programs (GPtrArray *argv)
 }
 
 static void
-add_system (GPtrArray *argv, InfSandboxConfig *config)
+add_system (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
 {
   const char *files[] = { "passwd", "group", "nsswitch.conf", "hosts" };
 
   add_programs (argv);
   for (guint i = 0; i < G_N_ELEMENTS (etc_paths); i++)
-    add (argv, "--ro-bind-try", etc_paths[i], etc_paths[i], NULL);
+    add_read_only (argv, fds, etc_paths[i], etc_paths[i]);
   for (guint i = 0; i < G_N_ELEMENTS (files); i++)
     {
       g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/etc/%s", files[i]);
       g_autofree char *to = g_strdup_printf ("/etc/%s", files[i]);
-      add (argv, "--ro-bind", from, to, NULL);
+      add_read_only (argv, fds, from, to);
     }
   for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
     add (argv, "--ro-bind-try", sys_paths[i], sys_paths[i], NULL);
@@ -132,11 +160,11 @@ add_system (GPtrArray *argv, InfSandboxConfig *config)
   add (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
   /* mpiexec has no use for them, and every mount delays the start */
   if (!*config->agent_dir)
-    add_settings (argv);
+    add_settings (argv, fds);
 }
 
 static void
-add_binds (GPtrArray *argv, InfSandboxConfig *config)
+add_binds (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
 {
   add (argv, "--bind",
        inf_sandbox_config_mounts_folder (config) ? INF_STAGING_SHARED : INF_STAGING_JOB,
@@ -153,7 +181,7 @@ add_binds (GPtrArray *argv, InfSandboxConfig *config)
     {
       InfSandboxBind *file = g_ptr_array_index (config->files, i);
       g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/file-%u", i);
-      add (argv, "--ro-bind", from, file->sandbox_path, NULL);
+      add_read_only (argv, fds, from, file->sandbox_path);
     }
 }
 
@@ -209,6 +237,7 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
  * @seccomp_fd: where bubblewrap finds the filter
  * @env: (array zero-terminated=1): NAME=VALUE for this command, stronger than the sandbox's
  * @command: (array zero-terminated=1): what to run
+ * @fds: (element-type int): gets descriptors that bubblewrap must inherit; the caller closes them
  *
  * The environment is set on the command line: bubblewrap itself runs outside, where a job's
  * LD_PRELOAD has no business.
@@ -218,13 +247,13 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
  */
 char **
 inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
-                     const char *const *env, const char *const *command)
+                     const char *const *env, const char *const *command, GArray *fds)
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
 
   add_isolation (argv, config, seccomp_fd);
-  add_system (argv, config);
-  add_binds (argv, config);
+  add_system (argv, fds, config);
+  add_binds (argv, fds, config);
   add_env (argv, config, env);
   /* /dev and / are memory that a job could otherwise fill; in /proc it could raise its weight. */
   add (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--remount-ro", "/", "--chdir", cwd,

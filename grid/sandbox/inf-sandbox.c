@@ -395,7 +395,9 @@ on_start_timeout (gpointer user_data)
 static gboolean
 spawn (InfSandbox *self, GError **error)
 {
-  g_autoptr (GSubprocessLauncher) launcher = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_NONE);
+  /* With this flag GLib need not fork all of infinityd. The keeper closes what it inherits. */
+  g_autoptr (GSubprocessLauncher) launcher
+      = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_INHERIT_FDS);
   g_autofree char *program = inf_paths_helper ("infinity-sandbox");
   int fds[2];
 

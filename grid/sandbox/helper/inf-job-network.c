@@ -10,10 +10,7 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/filter.h>
-#include <linux/if_ether.h>
-#include <linux/if_packet.h>
 #include <linux/rtnetlink.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sched.h>
@@ -55,14 +52,13 @@ fail (GError **error, const char *what)
   return FALSE;
 }
 
-/* Reads the SYNs that come from inside. */
+/* Reads the SYNs that come from inside. It is no AF_PACKET socket: closing one waits for the
+ * kernel's RCU, some 10 ms at the end of every job. */
 static int
-open_packet_socket (int interface, GError **error)
+open_packet_socket (GError **error)
 {
   struct sock_filter only_syns[] = {
-    BPF_STMT (BPF_LD | BPF_B | BPF_ABS, 9), /* the protocol, in the IP header */
-    BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_TCP, 0, 5),
-    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* the length of that header */
+    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* the length of the IP header */
     BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* the flags, in TCP's */
     BPF_STMT (BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK),
     BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, TH_SYN, 0, 1),
@@ -70,14 +66,13 @@ open_packet_socket (int interface, GError **error)
     BPF_STMT (BPF_RET | BPF_K, 0),
   };
   const struct sock_fprog filter = { G_N_ELEMENTS (only_syns), only_syns };
-  const struct sockaddr_ll address
-      = { .sll_family = AF_PACKET, .sll_protocol = htons (ETH_P_IP), .sll_ifindex = interface };
-  int fd = socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  const int one = 1;
+  int fd = socket (AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
 
   if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
-      && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0)
+      && setsockopt (fd, IPPROTO_IP, IP_HDRINCL, &one, sizeof one) == 0)
     return fd;
-  fail (error, "packet socket");
+  fail (error, "raw socket");
   if (fd >= 0)
     close (fd);
   return -1;
@@ -159,8 +154,7 @@ set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
       || !inf_netlink_add_route (netlink, OUTSIDE, own, 32, RTN_UNICAST, error)
       || !inf_netlink_add_route (netlink, OUTSIDE, all, PREFIX_LENGTH, RTN_BROADCAST, error))
     return FALSE;
-  network->interface = (int)if_nametoindex (OUTSIDE);
-  network->packet_fd = open_packet_socket (network->interface, error);
+  network->packet_fd = open_packet_socket (error);
   return network->packet_fd >= 0 && start_making_sockets (network, error);
 }
 
@@ -182,7 +176,7 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   int inside_fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
   gboolean ok = FALSE;
 
-  *network = (InfJobNetwork){ own_index, 0, -1, -1 };
+  *network = (InfJobNetwork){ own_index, -1, -1 };
   if (!netlink || !inf_netlink_set_up (netlink, "lo", error))
     ok = FALSE;
   else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
@@ -216,6 +210,14 @@ inf_job_network_receive (InfJobNetwork *network, InfTcpSyn *ret_syn)
   return FALSE;
 }
 
+static struct sockaddr_in
+address_of (guint index, guint port)
+{
+  return (struct sockaddr_in){ .sin_family = AF_INET,
+                               .sin_addr.s_addr = htonl (inf_sandbox_address (index)),
+                               .sin_port = htons ((guint16)port) };
+}
+
 /**
  * inf_job_network_refuse:
  * @network: the network
@@ -224,25 +226,13 @@ inf_job_network_receive (InfJobNetwork *network, InfTcpSyn *ret_syn)
 void
 inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
 {
-  const struct sockaddr_ll inside = { .sll_family = AF_PACKET,
-                                      .sll_protocol = htons (ETH_P_IP),
-                                      .sll_ifindex = network->interface,
-                                      .sll_halen = ETH_ALEN,
-                                      .sll_addr = INF_NETLINK_VETH_ADDRESS };
+  const struct sockaddr_in inside = address_of (network->own_index, 0);
   guint8 packet[INF_TCP_RESET_BYTES];
 
   inf_tcp_syn_refuse (syn, network->own_index, packet);
   /* One that gets lost is asked for again. */
   (void)!sendto (network->packet_fd, packet, sizeof packet, 0, (const struct sockaddr *)&inside,
                  sizeof inside);
-}
-
-static struct sockaddr_in
-address_of (guint index, guint port)
-{
-  return (struct sockaddr_in){ .sin_family = AF_INET,
-                               .sin_addr.s_addr = htonl (inf_sandbox_address (index)),
-                               .sin_port = htons ((guint16)port) };
 }
 
 /**

@@ -9,7 +9,6 @@ G_BEGIN_DECLS
 /**
  * InfJobNetwork:
  * @own_index: this participant
- * @interface: the number of the interface behind which its processes are
  * @packet_fd: readable when one of them wants a connection to another participant
  * @socket_maker_fd: to the thread that makes sockets
  *
@@ -18,7 +17,6 @@ G_BEGIN_DECLS
 typedef struct
 {
   guint own_index;
-  int interface;
   int packet_fd;
   int socket_maker_fd;
 } InfJobNetwork;

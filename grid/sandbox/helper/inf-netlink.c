@@ -135,7 +135,8 @@ request_run (InfNetlink *netlink, Request *request, const char *what, GError **e
 static void
 describe_end (Request *request, const char *name)
 {
-  static const guint8 address[] = INF_NETLINK_VETH_ADDRESS;
+  /* of both ends, so that each takes what the other sends */
+  static const guint8 address[] = { 2, 0, 0, 0, 0, 1 };
   const guint32 mtu = VETH_MTU_BYTES;
 
   request_append (request, IFLA_IFNAME, name, strlen (name) + 1);

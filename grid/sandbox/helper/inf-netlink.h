@@ -4,12 +4,6 @@
 
 G_BEGIN_DECLS
 
-/* Of both ends of a veth pair, so that each takes what the other sends. */
-#define INF_NETLINK_VETH_ADDRESS                                                                   \
-  {                                                                                                \
-    2, 0, 0, 0, 0, 1                                                                               \
-  }
-
 typedef struct _InfNetlink InfNetlink;
 
 InfNetlink *inf_netlink_open (GError **error);

@@ -162,8 +162,12 @@ inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const in
   g_variant_get (request, "(u^a&s^a&s&s)", &id, &command, &extra_env, &cwd);
   if (!check_request (command, cwd, error))
     return -1;
-  g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command);
-  return start_bubblewrap (config, argv, fds, error);
+  g_autoptr (GArray) file_fds = g_array_new (FALSE, FALSE, sizeof (int));
+  g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command, file_fds);
+  pid_t pid = start_bubblewrap (config, argv, fds, error);
+  for (guint i = 0; i < file_fds->len; i++)
+    close (g_array_index (file_fds, int, i));
+  return pid;
 }
 
 /**

@@ -247,6 +247,7 @@ main (int argc, char **argv)
   Keeper keeper = { .lease_uid.lock_fd = -1 };
   sigset_t signals;
 
+  closefrom (STDERR_FILENO + 1);
   if (argc == 2 && g_str_equal (argv[1], "--self-test"))
     return inf_self_test_run ();
   keeper.control_fd = fcntl (STDIN_FILENO, F_DUPFD_CLOEXEC, 10);
