@@ -423,6 +423,8 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
   InfDBusJobs1 *skeleton = user_data;
   InfNode *node = g_object_get_data (G_OBJECT (skeleton), "node");
 
+  if (!g_dbus_interface_skeleton_get_connection (user_data))
+    return;
   inf_dbus_jobs1_emit_job_changed (skeleton, inf_job_get_id_text (job),
                                    inf_view_describe_job (node, job));
 }

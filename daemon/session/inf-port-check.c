@@ -115,7 +115,6 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
                       gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
   const InfPeerInfo *chosen = NULL;
   const Server *server = g_object_get_data (G_OBJECT (links), METHOD);
   int n_alive = 0;
@@ -126,6 +125,7 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
       g_task_return_int (task, 1);
       return;
     }
+  g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerInfo *peer = peers->pdata[i];

@@ -28,6 +28,7 @@
 /* so much goes into a FIFO at once, and stays together there */
 #define PART_SIZE_BYTES 4096
 #define LOG_TIMEOUT_MS 1000
+#define GATHER_US 500
 #define N_STREAMS 2
 
 typedef struct
@@ -95,6 +96,8 @@ copy (Stream streams[N_STREAMS], int log)
     {
       struct pollfd wait[N_STREAMS] = { { .fd = streams[0].from, .events = POLLIN },
                                         { .fd = streams[1].from, .events = POLLIN } };
+      ssize_t n_copied = 0;
+
       if (poll (wait, N_STREAMS, -1) < 0)
         continue;
       for (int i = 0; i < N_STREAMS; i++)
@@ -122,7 +125,11 @@ copy (Stream streams[N_STREAMS], int log)
               close (stream->to);
               stream->to = -1;
             }
+          n_copied += n;
         }
+      /* Lines of a flood go on together: each part wakes two nodes and their links. */
+      if (n_copied > 0 && n_copied < PART_SIZE_BYTES / 8)
+        usleep (GATHER_US);
     }
 }
 

@@ -77,11 +77,13 @@ void
 inf_job_news_add (InfJobNews *news, InfJobNewsKind kind)
 {
   InfJobState state = inf_job_get_state (news->job);
+  /* Each voucher brings several changes within a moment: one announcement tells them all. */
+  gboolean can_wait = news->timer > 0 || (state == INF_JOB_RUNNING && kind == INF_JOB_NEWS_CHANGED);
 
   news->pending |= kind;
   if (news->timer == 0)
     news->timer = g_timeout_add (INTERVAL_MS, on_interval_over, news);
-  else if (state == news->announced_state)
+  if (can_wait && state == news->announced_state)
     return;
   news->announced_state = state;
   announce_pending (news);
