@@ -283,14 +283,17 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
       daemon_free (daemon);
       return;
     }
+  /* also of a program so short that it has ended by now */
+  if (!daemon->agent_is_gone && daemon->round == inf_job_get_round (self->job)
+      && !(inf_link_channel_is_closed (daemon->channel)
+           && inf_link_channel_get_exit_status (daemon->channel) == NO_EXIT_STATUS)
+      && ++self->n_daemons == inf_job_get_hosts (self->job)->len)
+    report_event (self, &event);
   g_signal_connect (daemon->channel, "closed", G_CALLBACK (on_daemon_closed), daemon);
   if (inf_link_channel_is_closed (daemon->channel))
     on_daemon_closed (daemon->channel, inf_link_channel_get_exit_status (daemon->channel), daemon);
   else if (daemon->agent_is_gone)
     inf_link_channel_close (daemon->channel);
-  else if (daemon->round == inf_job_get_round (self->job)
-           && ++self->n_daemons == inf_job_get_hosts (self->job)->len)
-    report_event (self, &event);
 }
 
 /* mpiexec wants its daemon on a host: the command goes there over an exec channel, with the agent's

@@ -36,8 +36,11 @@ is_halted (gpointer unused)
 }
 
 static void
-halt_in (const char *state)
+halt_in (const char *state, gboolean is_alone)
 {
+  static const char *const commands[][3]
+      = { { "/bin/sh", "-c", "cp numbers copy" }, { "/bin/dd", "if=numbers", "of=copy" } };
+  const char *const *command = commands[is_alone];
   static guint n_jobs;
 
   g_snprintf (job, sizeof job, "walk-%u", ++n_jobs);
@@ -47,8 +50,8 @@ halt_in (const char *state)
   else
     grid_write (grid, "oak", "halt-at", state);
   submitting = grid_spawn (grid, "oak", "submit", "submit", "--name", "walk", "--retries", "10",
-                           "--input", "/tmp/numbers", "--to", "/tmp/out", "--force", "/bin/sh",
-                           "-c", "cp numbers copy", NULL);
+                           "--input", "/tmp/numbers", "--to", "/tmp/out", "--force", command[0],
+                           command[1], command[2], NULL);
   if (!g_str_equal (state, "queued"))
     {
       grid_poll (is_halted, NULL, GRID_TIMEOUT_MS, state);
@@ -66,6 +69,19 @@ go_on (void)
   g_unlink (path);
 }
 
+/* The next command would start a node that has crashed, and the job would survive that too. */
+static void
+expect_no_crash (const char *host)
+{
+  g_autofree char *report = NULL;
+
+  lab_fixture_sh (
+      grid->lab, host,
+      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion' $INFINITY_HOME/daemon.log",
+      &report);
+  g_assert_cmpstr (report, ==, "");
+}
+
 static void
 expect_done (void)
 {
@@ -76,6 +92,8 @@ expect_done (void)
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "cmp /tmp/numbers /tmp/out/copy", NULL), ==,
                    0);
   grid_await_clean (grid);
+  expect_no_crash ("oak");
+  expect_no_crash ("elm");
   g_clear_pointer (&submitting, inf_lab_process_free);
 }
 
@@ -188,6 +206,7 @@ static const struct
   void (*strike) (void);
   gboolean is_slow;
   const char *states; /* NULL: all */
+  gboolean is_alone;  /* the program runs without mpiexec */
 } faults[] = {
   { "submitter-killed", kill_submitter, FALSE },
   { "submitter-disconnected", disconnect_submitter, FALSE },
@@ -197,6 +216,8 @@ static const struct
   { "both-killed", kill_both, TRUE },
   { "submitter-full", fill_submitters_disk, TRUE, "staging running collecting keeping" },
   { "host-full", fill_hosts_disk, TRUE, "staging launching running collecting keeping" },
+  { "lone-submitter-disconnected", disconnect_submitter, TRUE, "checking launching running", TRUE },
+  { "lone-host-killed", kill_host, TRUE, "checking launching running", TRUE },
 };
 
 static void
@@ -204,7 +225,7 @@ test_fault (gconstpointer data)
 {
   guint number = GPOINTER_TO_UINT (data);
 
-  halt_in (states[number % G_N_ELEMENTS (states)]);
+  halt_in (states[number % G_N_ELEMENTS (states)], faults[number / G_N_ELEMENTS (states)].is_alone);
   faults[number / G_N_ELEMENTS (states)].strike ();
   go_on ();
   expect_done ();
