@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "daemon/session/inf-enrolment-service.h"
 #include "daemon/session/inf-port-check.h"
+#include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 
 #include <string.h>
@@ -181,6 +182,15 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
   if (!inf_identity_ensure (node->identity, &error))
     {
       g_task_return_error (task, error);
+      return;
+    }
+  g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
+  if (invite && node->membership && inf_membership_is_founder (node->membership)
+      && inf_grid_id_equal (inf_invite_get_grid_id (invite),
+                            inf_grid_get_id (inf_membership_get_grid (node->membership))))
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
+                               "this node founded that grid; use the invite on another machine");
       return;
     }
   if (node->membership && !(node->session && inf_node_is_only_member (node)))

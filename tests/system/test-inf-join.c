@@ -41,6 +41,7 @@ test_an_invite_works_once (void)
   g_autoptr (Grid) grid = start_founded (3);
   g_autofree char *token = grid_invite (grid);
 
+  grid_refused (grid, 1, "founded that grid", "oak", "grid", "join", token, NULL);
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   join_and_be_refused (grid, "ash", token, "this invite is used up");
