@@ -160,6 +160,10 @@ on_ended (InfLeaseClient *client, int code, const char *reason, gpointer user_da
     .text = reason,
   };
 
+  /* A full disk here delays the order to stop paying. That the host takes no voucher for a program
+   * that has ended spoils nothing. */
+  if (code == INF_ERROR_REFUSED && inf_job_get_state (self->job) > INF_JOB_RUNNING)
+    return;
   if (code == INF_ERROR_NO_CREDITS)
     event.type = INF_JOB_EVENT_CREDITS_OUT;
   else if (code == INF_ERROR_FAILED)
