@@ -24,9 +24,10 @@ struct _InfHostLease
   GBytes *last_voucher;
   gboolean has_claim; /* in the ledger */
   gint64 grace_end_us;
-  guint grace_timer; /* while the owner wants the machine back, and the program may still write */
-  guint n_saving;    /* meanwhile: hosts of the job, this one too, that are waited for */
-  guint timer;       /* for the meter's deadline, the first payment, or the lease's expiry */
+  guint notice_timer; /* since another host of the job gave notice */
+  guint grace_timer;  /* while the owner wants the machine back, and the program may still write */
+  guint n_saving;     /* meanwhile: hosts of the job, this one too, that are waited for */
+  guint timer;        /* for the meter's deadline, the first payment, or the lease's expiry */
 
   InfLeasePrepare prepare; /* as the client sent it */
   InfLeaseDir *dir;

@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-lease-private.h"
 
 #include "common/inf-error.h"
+#include "grid/host/inf-host-policy.h"
 
 #include <string.h>
 #include <sys/statvfs.h>
@@ -31,6 +32,7 @@ inf_host_lease_finalize (GObject *object)
 
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_handle_id (&self->grace_timer, g_source_remove);
+  g_clear_handle_id (&self->notice_timer, g_source_remove);
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->seat, inf_job_seat_leave);
@@ -290,7 +292,8 @@ finish_stop (InfHostLease *self)
 
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
-  self->offered_us = g_get_monotonic_time ();
+  if (self->state < INF_HOST_LEASE_STOPPED)
+    self->offered_us = g_get_monotonic_time ();
   inf_meter_host_finish (self->meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
     self->ended_unix_us = g_get_real_time ();
@@ -330,6 +333,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
     return;
   lease->is_stopping = TRUE;
   g_clear_handle_id (&lease->grace_timer, g_source_remove);
+  g_clear_handle_id (&lease->notice_timer, g_source_remove);
   inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
   g_cancellable_cancel (lease->cancellable);
   g_clear_pointer (&lease->seat, inf_job_seat_leave);
@@ -489,4 +493,37 @@ inf_host_lease_state_to_text (InfHostLeaseState state)
       = { "leased", "staging", "ready", "running", "stopping", "closed" };
 
   return texts[state];
+}
+
+static gboolean
+on_notice_over (gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  self->notice_timer = 0;
+  inf_host_lease_end_async (self, "another host of the job gave notice, but did not leave", NULL,
+                            NULL);
+  return G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_host_lease_take_notice:
+ * @lease: a lease
+ * @call: (transfer full): from another host of its job, whose owner wants the machine back
+ *
+ * As inf_host_lease_terminate(). From then on mpiexec does not hear of ranks that end here, so the
+ * lease ends by itself if that host stays after all.
+ */
+void
+inf_host_lease_take_notice (InfHostLease *lease, InfLinkCall *call)
+{
+  if (!lease->notice_timer && !lease->is_stopping && lease->state < INF_HOST_LEASE_STOPPED)
+    {
+      g_autofree char *id = inf_peer_id_to_short (inf_link_call_get_peer_id (call));
+
+      g_message ("another host of a job (%s) has given notice", id);
+      lease->notice_timer
+          = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
+    }
+  inf_host_lease_terminate (lease, call);
 }

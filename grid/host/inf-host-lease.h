@@ -74,6 +74,7 @@ void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming);
 void inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher);
+void inf_host_lease_take_notice (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call);

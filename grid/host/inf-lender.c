@@ -503,7 +503,7 @@ on_notice (InfLinkCall *call, gpointer user_data)
   for (guint i = 0; i < leases->len; i++)
     if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_link_call_get_peer_id (call)))
       {
-        inf_host_lease_terminate (leases->pdata[i], call);
+        inf_host_lease_take_notice (leases->pdata[i], call);
         return;
       }
   inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "no such job runs here with you");

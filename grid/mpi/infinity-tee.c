@@ -255,7 +255,6 @@ run_rank (char **argv)
     pause ();
   if (WIFEXITED (status))
     return WEXITSTATUS (status);
-  prctl (PR_SET_DUMPABLE, 0);
   signal (WTERMSIG (status), SIG_DFL);
   raise (WTERMSIG (status));
   return 128 + WTERMSIG (status);

@@ -272,7 +272,8 @@ tell_terminated (Helper *helper)
 static void
 handle_terminate (Helper *helper)
 {
-  helper->gone_us = 0;
+  if (!helper->is_terminating)
+    helper->gone_us = 0;
   helper->is_terminating = TRUE;
   /* Many programs take a second SIGTERM as the order not to save. */
   if (!helper->signalled)
