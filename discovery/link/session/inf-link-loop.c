@@ -156,7 +156,6 @@ on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_
 {
   InfLinkSession *session = user_data;
 
-  session->n_silent_ticks = 0;
   if (!is_stderr)
     g_byte_array_append (session->arrived, data, size_bytes);
   if (session->arrived->len >= INF_LINK_CHUNK_BYTES)
@@ -342,12 +341,18 @@ inf_link_session_set_patience (InfLinkSession *session, int patience_ms)
   g_atomic_int_set (&session->patience_ms, patience_ms);
 }
 
-/* The first tick without a word since the last asks for one. */
+/* The first tick without a word since the last asks for one. So does a side that is being sent
+ * much: on a slow line the sender's own pings wait behind its data, and it would hear nothing. */
 static void
 tick (InfLinkSession *session)
 {
+  gboolean is_receiving = session->counter.in_bytes - session->in_bytes_at_tick >= READ_SIZE_BYTES;
   guint64 count;
 
+  /* A part of a packet is a sign of life too. */
+  if (session->counter.in_bytes != session->in_bytes_at_tick)
+    session->n_silent_ticks = 0;
+  session->in_bytes_at_tick = session->counter.in_bytes;
   while (read (session->tick_fd, &count, sizeof count) < 0 && errno == EINTR)
     ;
   if (session->n_silent_ticks >= MAX_SILENT_TICKS
@@ -355,7 +360,7 @@ tick (InfLinkSession *session)
     inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                  "no sign of life for %u s",
                                                  session->n_silent_ticks * TICK_MS / 1000));
-  else if (session->n_silent_ticks > 0)
+  else if (session->n_silent_ticks > 0 || is_receiving)
     inf_link_mux_ping (session->mux);
   session->n_silent_ticks++;
 }

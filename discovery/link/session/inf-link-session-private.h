@@ -91,6 +91,7 @@ struct _InfLinkSession
   gsize window_budget_bytes;
   int tick_fd;
   guint n_silent_ticks;
+  guint64 in_bytes_at_tick;
   guint64 in_bytes_when_drained;
   GError *error;
 };
