@@ -12,7 +12,7 @@
     <file preprocess="xml-stripblanks">inf-client-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-plan-bar.ui">submit/inf-plan-bar.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-result-page.ui">results/inf-result-page.ui</file>
-    <file preprocess="xml-stripblanks" alias="gtk/help-overlay.ui">inf-client-shortcuts.ui</file>
+    <file preprocess="xml-stripblanks" alias="shortcuts.ui">inf-client-shortcuts.ui</file>
   </gresource>
   <gresource prefix="/org/infinitygrid/Client/icons/scalable/apps">
     <file alias="org.infinitygrid.Client.svg">../assets/icons/org.infinitygrid.Client.svg</file>

@@ -8,7 +8,7 @@
     <file preprocess="xml-stripblanks">inf-host-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-sharing.ui">sharing/inf-host-sharing.ui</file>
     <file preprocess="xml-stripblanks">inf-host-window.ui</file>
-    <file preprocess="xml-stripblanks" alias="gtk/help-overlay.ui">inf-host-shortcuts.ui</file>
+    <file preprocess="xml-stripblanks" alias="shortcuts.ui">inf-host-shortcuts.ui</file>
   </gresource>
   <gresource prefix="/org/infinitygrid/Host/icons/scalable/apps">
     <file alias="org.infinitygrid.Host.svg">../assets/icons/org.infinitygrid.Host.svg</file>

@@ -23,8 +23,6 @@ KEY_TAB = 0xff09
 KEY_DOWN = 0xff54
 KEY_ESCAPE = 0xff1b
 MOST_ROWS = 40
-# Seen a few times in hundreds of runs, while a dialog or page was closing and this program asked for its accessibles.
-KNOWN_CRITICAL = "g_variant_is_object_path: assertion 'string != NULL' failed"
 CLASS_NAME = re.compile(r"^(Gtk|Adw|Inf)[A-Z]\w*$")
 
 # What a person acts on; each has to have a name.
@@ -138,7 +136,7 @@ class App:
     def __init__(self, command, environment, is_hidden=False):
         self.command = command
         self.is_hidden = is_hidden
-        # Criticals are looked for at the end: made fatal, they would take the known one along.
+        # Criticals are looked for at the end: made fatal, the first would hide the others.
         self.environment = {**os.environ, **environment, "G_DEBUG": ""}
         self.errors = None
         self.process = None
@@ -166,7 +164,7 @@ class App:
             self.errors.seek(0)
             errors = self.errors.read()
         print(errors, end="", file=sys.stderr, flush=True)
-        criticals = [line for line in errors.splitlines() if "-CRITICAL **" in line and KNOWN_CRITICAL not in line]
+        criticals = [line for line in errors.splitlines() if "-CRITICAL **" in line]
         if criticals and not failure:
             raise AssertionError("\n".join(criticals))
 
@@ -366,6 +364,12 @@ class App:
             return False
         self.wait(f"an entry “{name}”", typed)
 
+    def ask_for_closed_window(self):
+        """For one more than there are, as does whoever has counted them just before a dialog closed."""
+        self.root.clear_cache()
+        self.root.get_child_at_index(self.root.get_child_count())
+        assert self.process.poll() is None, f"the app ended with {self.process.returncode}"
+
     def unnamed(self):
         """Controls that a screen reader could not tell of; GTK calls those by the name of their class."""
         self.root.clear_cache()
@@ -386,7 +390,7 @@ def serve_contract(program, home, *options):
 
 
 class AccessibleReport:
-    """TAP: a line for each screen, which fails where a control on it has no name."""
+    """TAP: a line for each screen, which fails where a control on it has no name, or looking at it ends the app."""
 
     def __init__(self):
         self.number = 0
@@ -394,6 +398,7 @@ class AccessibleReport:
 
     def check(self, app, screen):
         self.number += 1
+        app.ask_for_closed_window()
         unnamed = app.unnamed()
         print(f"{'not ok' if unnamed else 'ok'} {self.number} {screen}", flush=True)
         for line in unnamed:

@@ -276,7 +276,7 @@ test_shortcuts (InfHostFixture *fixture, gconstpointer data)
   g_assert_true (g_application_register (G_APPLICATION (application), NULL, NULL));
   inf_application_present (INF_APPLICATION (application));
   window = gtk_application_get_active_window (GTK_APPLICATION (application));
-  gtk_widget_activate_action (GTK_WIDGET (window), "win.show-help-overlay", NULL);
+  gtk_widget_activate_action (GTK_WIDGET (window), "app.shortcuts", NULL);
   shortcuts = await_dialog_of (GTK_WIDGET (window));
   g_assert_true (inf_gui_test_shows (shortcuts, "Search"));
   shoot_dialog (shortcuts, "shortcuts");

@@ -14,7 +14,7 @@
  * InfApplication:
  *
  * What both apps are: one process for each session with one window, a connection to infinityd, and
- * settings by the app's id. Its help is the resource `help.ui`.
+ * settings by the app's id. Its help is in the resources `help.ui` and `shortcuts.ui`.
  */
 typedef struct
 {
@@ -58,11 +58,15 @@ do_settings (GSimpleAction *action, GVariant *parameter, gpointer user_data)
       user_data, gtk_application_get_active_window (user_data));
 }
 
+/* Not GTK's "help overlay" for the shortcuts, which waits as a hidden window: a screen reader that
+ * asks for a dialog which has just closed is given the newest window in its place, and GTK crashes
+ * if that one is hidden. */
 static void
 do_help (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   g_autofree char *resource
-      = g_strconcat (g_application_get_resource_base_path (user_data), "/help.ui", NULL);
+      = g_strdup_printf ("%s/%s.ui", g_application_get_resource_base_path (user_data),
+                         g_action_get_name (G_ACTION (action)));
 
   inf_help_show (gtk_application_get_active_window (user_data), resource);
 }
@@ -75,16 +79,13 @@ do_quit (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
 static const GActionEntry entries[] = {
   { "about", do_about }, { "activate", do_activate }, { "help", do_help },
-  { "quit", do_quit },   { "settings", do_settings },
+  { "quit", do_quit },   { "settings", do_settings }, { "shortcuts", do_help },
 };
 
 static const InfApplicationKeys keys_of_both[] = {
-  { "app.quit", { "<Primary>q", NULL } },
-  { "app.settings", { "<Primary>comma", NULL } },
-  { "app.help", { "F1", NULL } },
-  { "win.close", { "<Primary>w", NULL } },
-  { "win.search", { "<Primary>f", NULL } },
-  { "win.show-help-overlay", { "<Primary>question", NULL } },
+  { "app.quit", { "<Primary>q", NULL } },   { "app.settings", { "<Primary>comma", NULL } },
+  { "app.help", { "F1", NULL } },           { "win.close", { "<Primary>w", NULL } },
+  { "win.search", { "<Primary>f", NULL } }, { "app.shortcuts", { "<Primary>question", NULL } },
 };
 
 static gboolean
