@@ -104,10 +104,14 @@ make_menu (void)
   return G_MENU_MODEL (menu);
 }
 
+/* At that point of @inner. */
 static void
-pop_up (InfClientJobs *self, double x, double y)
+pop_up (InfClientJobs *self, GtkWidget *inner, float x, float y)
 {
-  if (!inf_client_jobs_get_selected (self))
+  graphene_point_t at;
+
+  if (!inf_client_jobs_get_selected (self)
+      || !gtk_widget_compute_point (inner, GTK_WIDGET (self), &GRAPHENE_POINT_INIT (x, y), &at))
     return;
   if (!self->menu)
     {
@@ -118,7 +122,8 @@ pop_up (InfClientJobs *self, double x, double y)
       gtk_widget_set_halign (self->menu, GTK_ALIGN_START);
       gtk_widget_set_parent (self->menu, GTK_WIDGET (self));
     }
-  gtk_popover_set_pointing_to (GTK_POPOVER (self->menu), &(GdkRectangle){ (int)x, (int)y, 1, 1 });
+  gtk_popover_set_pointing_to (GTK_POPOVER (self->menu),
+                               &(GdkRectangle){ (int)at.x, (int)at.y, 1, 1 });
   gtk_popover_popup (GTK_POPOVER (self->menu));
 }
 
@@ -127,12 +132,11 @@ on_menu (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfClientJobs *self = INF_CLIENT_JOBS (widget);
   GtkWidget *focus = gtk_root_get_focus (gtk_widget_get_root (widget));
-  double x = 0;
-  double y = 0;
 
   if (focus && gtk_widget_is_ancestor (focus, widget))
-    gtk_widget_translate_coordinates (focus, widget, 12, gtk_widget_get_height (focus), &x, &y);
-  pop_up (self, x, y);
+    pop_up (self, focus, 12, gtk_widget_get_height (focus));
+  else
+    pop_up (self, widget, 0, 0);
 }
 
 /* The row under the pointer is the selected one: it is selected as the pointer comes. */
@@ -141,8 +145,7 @@ on_menu_click (GtkGestureClick *gesture, int n_press, double x, double y, gpoint
 {
   InfClientJobs *self = user_data;
 
-  gtk_widget_translate_coordinates (GTK_WIDGET (self->view), GTK_WIDGET (self), x, y, &x, &y);
-  pop_up (self, x, y);
+  pop_up (self, GTK_WIDGET (self->view), x, y);
 }
 
 void
