@@ -149,7 +149,8 @@ make_channel (int like, int *ret_reading, int *ret_writing)
   return 0;
 }
 
-/* In a session of its own, what ends the program does not end the copying of its last words.
+/* In a process group of its own, what ends the program does not end the copying of its last words.
+ * (A session would begin with the owner's weight, and the kernel lowers only ten a second.)
  * Returns whether it is done. */
 static int
 copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int log)
@@ -159,7 +160,7 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
 
   if (pid == 0)
     {
-      setsid ();
+      setpgid (0, 0);
       pid = fork ();
       if (pid != 0)
         _exit (pid < 0);

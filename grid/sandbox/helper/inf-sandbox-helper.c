@@ -67,6 +67,8 @@ typedef struct
   int children_fd;
   int proxy_fd;     /* given away once it is ready */
   pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
+  gint64 next_check_us;
+  gboolean has_met_a_host;
   gboolean waits_to_send;
   GArray *signalled;       /* of gint64: who got SIGTERM; NULL before */
   gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
@@ -138,14 +140,29 @@ end_with_reason (Helper *helper, const char *reason)
 }
 
 /* What infinityd has no ear for now is asked again, by TCP itself. */
+/* A program starts with the owner's weight, which makes its start quick, until the next check. That
+ * comes at once when ranks of two hosts meet: they would else keep the processor from infinityd,
+ * whose messages they wait for. */
+static void
+note_connection (Helper *helper, guint peer_index, guint port)
+{
+  if (helper->has_met_a_host || peer_index == INF_SANDBOX_LAUNCHER_INDEX || port == INF_FOLDER_PORT)
+    return;
+  helper->has_met_a_host = TRUE;
+  helper->next_check_us = 0;
+}
+
 static void
 tell_wanted (Helper *helper)
 {
   InfTcpSyn syn;
 
   while (inf_job_network_receive (&helper->network, &syn))
-    if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
-      send_plain (helper, INF_SANDBOX_WANTED, inf_tcp_syn_to_variant (&syn));
+    {
+      note_connection (helper, syn.peer_index, syn.peer_port);
+      if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
+        send_plain (helper, INF_SANDBOX_WANTED, inf_tcp_syn_to_variant (&syn));
+    }
 }
 
 static void
@@ -172,6 +189,7 @@ handle_connect (Helper *helper, GVariant *body)
   guint id, src_index, src_port, dst_port;
 
   g_variant_get (body, "(uuuu)", &id, &src_index, &src_port, &dst_port);
+  note_connection (helper, src_index, dst_port);
   int fd = inf_job_network_connect (&helper->network, src_index, src_port, dst_port, &error);
   if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
     answer_connect (helper, id, fd, error);
@@ -446,7 +464,6 @@ static void
 serve (Helper *helper)
 {
   struct epoll_event events[MAX_EVENTS];
-  gint64 next_check_us = 0;
 
   while (!helper->ended)
     {
@@ -458,12 +475,12 @@ serve (Helper *helper)
         {
           gint64 now_us = g_get_monotonic_time ();
 
-          if (now_us >= next_check_us)
+          if (now_us >= helper->next_check_us)
             {
               int again_ms = check_usage (helper);
-              next_check_us = now_us + again_ms * 1000;
+              helper->next_check_us = now_us + again_ms * 1000;
             }
-          wait_ms = (int)MAX ((next_check_us - now_us) / 1000, 1);
+          wait_ms = (int)MAX ((helper->next_check_us - now_us) / 1000, 1);
         }
       if (helper->is_terminating)
         wait_ms = MIN (wait_ms, TERMINATING_WATCH_MS);
