@@ -3,7 +3,8 @@
 #include "common/inf-error.h"
 
 /* For how many terms a member may ask a second, and all together: the second number keeps this
- * node's main loop free. What is beyond gets no answer, and is asked again. */
+ * node's main loop free. What is beyond gets no answer, and is asked again a moment later; so the
+ * allowance comes back bit by bit, or the search would give up and find nothing. */
 #define TERMS_PER_S 500
 #define ALL_TERMS_PER_S 4000
 
@@ -12,9 +13,9 @@ struct _InfRegistrar
   InfResourceTable *table;
   GHashTable *heard_us; /* InfPeerId → gint64: when a member last said something */
 
-  gint64 second_us;  /* when the second began that is counted now */
-  GHashTable *asked; /* InfPeerId → for how many terms, in this second */
-  guint n_asked;     /* by all */
+  GHashTable *booked_us; /* InfPeerId → gint64: until when it has used up its allowance */
+  gint64 all_booked_us;  /* likewise, all together */
+  gint64 last_booked_us; /* the latest of the members' */
 };
 
 /**
@@ -30,7 +31,8 @@ inf_registrar_new (InfResourceTable *table)
 
   registrar->table = table;
   registrar->heard_us = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
-  registrar->asked = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  registrar->booked_us
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   return registrar;
 }
 
@@ -40,7 +42,7 @@ inf_registrar_free (InfRegistrar *registrar)
   if (!registrar)
     return;
   g_hash_table_unref (registrar->heard_us);
-  g_hash_table_unref (registrar->asked);
+  g_hash_table_unref (registrar->booked_us);
   g_free (registrar);
 }
 
@@ -122,17 +124,20 @@ inf_registrar_forget_unheard (InfRegistrar *registrar, gint64 before_us)
 static gboolean
 may_ask (InfRegistrar *registrar, const InfPeerId *from, guint n_terms, gint64 now_us)
 {
-  if (now_us - registrar->second_us >= G_USEC_PER_SEC)
-    {
-      g_hash_table_remove_all (registrar->asked);
-      registrar->n_asked = 0;
-      registrar->second_us = now_us;
-    }
-  guint n_of_member = GPOINTER_TO_UINT (g_hash_table_lookup (registrar->asked, from)) + n_terms;
-  if (n_of_member > TERMS_PER_S || registrar->n_asked + n_terms > ALL_TERMS_PER_S)
+  if (now_us >= registrar->last_booked_us)
+    g_hash_table_remove_all (registrar->booked_us);
+  const gint64 *booked_us = g_hash_table_lookup (registrar->booked_us, from);
+  gint64 own_us
+      = MAX (booked_us ? *booked_us : 0, now_us) + n_terms * G_TIME_SPAN_SECOND / TERMS_PER_S;
+  gint64 all_us
+      = MAX (registrar->all_booked_us, now_us) + n_terms * G_TIME_SPAN_SECOND / ALL_TERMS_PER_S;
+
+  if (MAX (own_us, all_us) > now_us + G_TIME_SPAN_SECOND)
     return FALSE;
-  g_hash_table_replace (registrar->asked, inf_peer_id_copy (from), GUINT_TO_POINTER (n_of_member));
-  registrar->n_asked += n_terms;
+  g_hash_table_replace (registrar->booked_us, inf_peer_id_copy (from),
+                        g_memdup2 (&own_us, sizeof own_us));
+  registrar->all_booked_us = all_us;
+  registrar->last_booked_us = MAX (registrar->last_booked_us, own_us);
   return TRUE;
 }
 

@@ -252,6 +252,10 @@ test_a_flood_of_searches (Fixture *f, gconstpointer data)
   g_autoptr (GPtrArray) found
       = inf_registrar_find (f->registrars[0], &other, terms, f->now_us, &has_more);
   g_assert_cmpuint (found->len, ==, 1);
+  /* and a search that was passed over is answered when it asks again */
+  g_autoptr (GPtrArray) later = inf_registrar_find (
+      f->registrars[0], &flooder, terms, f->now_us + 100 * G_TIME_SPAN_MILLISECOND, &has_more);
+  g_assert_nonnull (later);
 }
 
 #define ADD(name, function)                                                                        \
