@@ -116,9 +116,9 @@ has_value (GVariant *info, guint64 *ret_version)
   return *ret_version != 0;
 }
 
-/* As it is: to a terminal with a line's end, which is not the value's. */
+/* As it is; with @ends_line, a line's end follows where it has none. */
 static void
-print_value (GVariant *value, GVariant *info)
+print_value (GVariant *value, GVariant *info, gboolean ends_line)
 {
   gsize size;
   const char *data = g_variant_get_fixed_array (value, &size, 1);
@@ -131,7 +131,7 @@ print_value (GVariant *value, GVariant *info)
       return;
     }
   fwrite (data, 1, size, stdout);
-  if (inf_terminal_is_output () && (size == 0 || data[size - 1] != '\n'))
+  if (ends_line && (size == 0 || data[size - 1] != '\n'))
     fputc ('\n', stdout);
   fflush (stdout);
 }
@@ -170,7 +170,7 @@ run_get (char **arguments, GError **error)
     inf_terminal_message ("This is this node's own copy, which may be stale.");
   if (opt_file)
     return save_value (value, error);
-  print_value (value, info);
+  print_value (value, info, inf_terminal_is_output ());
   return INF_EXIT_SUCCESS;
 }
 
@@ -209,7 +209,7 @@ run_watch (char **arguments, GError **error)
                                             error))
         return INF_EXIT_FAILURE;
       if (has_value (info, &version) || inf_list_options.is_json)
-        print_value (value, info);
+        print_value (value, info, TRUE);
       else
         inf_terminal_message ("%s has no value any more.", arguments[0]);
     }

@@ -85,7 +85,7 @@ void inf_dht_request_clear (InfDhtRequest *request);
  * @INF_DHT_GRANTED: done
  * @INF_DHT_OUTBID: a higher number came before
  * @INF_DHT_OTHER_EPOCH: the owner is in another epoch
- * @INF_DHT_NOT_READY: it does not have the shard, or not yet
+ * @INF_DHT_NOT_READY: it does not have the shard, or not yet; or the asker is no owner of it
  */
 typedef enum
 {

@@ -612,6 +612,7 @@ static gboolean
 check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GError **error)
 {
   g_auto (InfDhtItem) item = { 0 };
+  g_auto (InfDhtState) old = { 0 };
 
   if (inf_dht_shard_of (order->key) == INF_DHT_N_SHARDS)
     {
@@ -637,9 +638,13 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
                    order->key);
       return FALSE;
     }
-  if (is_merged (self, order->key)
-      || inf_dht_replica_get_used_bytes (self->replica, caller) + g_bytes_get_size (order->item)
-             <= QUOTA_BYTES)
+  guint64 used_bytes = inf_dht_replica_get_used_bytes (self->replica, caller);
+  if (inf_dht_replica_peek (self->replica, order->key, &old) && old.item
+      && inf_peer_id_equal (&old.writer, caller))
+    used_bytes -= g_bytes_get_size (old.item);
+  else
+    used_bytes += strlen (order->key);
+  if (is_merged (self, order->key) || used_bytes + g_bytes_get_size (order->item) <= QUOTA_BYTES)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                "no room for %s: each member may have %d MiB of values at each owner; delete some",

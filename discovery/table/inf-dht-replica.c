@@ -614,6 +614,19 @@ copy_shard (InfDhtReplica *self, const InfDhtRequest *request, InfDhtReply *ret)
   return INF_DHT_GRANTED;
 }
 
+/* Owners check who may write a key, and how much; anybody else could pass them by. */
+static gboolean
+may_propose (const InfDhtReplica *self, const InfPeerId *asker, const char *key)
+{
+  InfDhtMember owners[INF_DHT_MAX_MEMBERS];
+  guint n_owners = inf_dht_owners_of_key (&self->epoch, key, owners);
+
+  for (guint i = 0; i < n_owners; i++)
+    if (inf_peer_id_equal (&owners[i].id, asker))
+      return TRUE;
+  return FALSE;
+}
+
 /**
  * inf_dht_replica_answer:
  * @replica: a replica
@@ -637,7 +650,7 @@ inf_dht_replica_answer (InfDhtReplica *replica, const InfPeerId *asker,
     ret->verdict = INF_DHT_OTHER_EPOCH;
   else if (is_copy)
     ret->verdict = copy_shard (replica, request, ret);
-  else if (!shard->is_ready
+  else if (!shard->is_ready || !may_propose (replica, asker, request->key)
            || (request->number > replica->clock && request->number - replica->clock > MAX_LEAP))
     ret->verdict = INF_DHT_NOT_READY;
   else

@@ -61,6 +61,33 @@ test_a_key_expires (void)
   grid_poll (has_expired, grid, GRID_TIMEOUT_MS, "the key is gone");
 }
 
+static const char *awaited;
+
+static gboolean
+has_watched (gpointer grid)
+{
+  g_autofree char *lines = grid_read (grid, "elm", "watch.out");
+
+  return g_strcmp0 (lines, awaited) == 0;
+}
+
+static void
+test_a_watcher_gets_a_line_for_each_change (void)
+{
+  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (InfLabProcess) watcher = grid_spawn (grid, "elm", "watch", "watch", "user/a", NULL);
+
+  grid_must (grid, "oak", "put", "user/a", "1", NULL);
+  awaited = "1\n";
+  grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the first value");
+  grid_must (grid, "ash", "put", "user/a", "2", NULL);
+  awaited = "1\n2\n";
+  grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the second value");
+
+  g_autoptr (JsonNode) owners = grid_json (grid, "elm", "table", "where", "user/a", NULL);
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (owners)), ==, 3);
+}
+
 /* Both would be the first to write. */
 static void
 test_one_of_two_writers_wins (void)
@@ -137,6 +164,7 @@ add_tests (void)
   g_test_add_func ("/system/table/limits", test_limits_are_told);
   g_test_add_func ("/system/table/after-a-job", test_a_job_leaves_outputs_and_heads);
   g_test_add_func ("/system/table/expires", test_a_key_expires);
+  g_test_add_func ("/system/table/watch", test_a_watcher_gets_a_line_for_each_change);
   g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);
 }
 

@@ -15,3 +15,7 @@ test('inf-dht',
 test('inf-dht-recovery',
   executable('test-inf-dht-recovery', 'test-inf-dht-recovery.c', dependencies: table_dep),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+
+test('inf-dht-planner',
+  executable('test-inf-dht-planner', 'test-inf-dht-planner.c', dependencies: table_dep),
+  suite: 'unit', protocol: 'tap', env: test_env)

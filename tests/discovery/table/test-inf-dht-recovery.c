@@ -233,6 +233,27 @@ test_new_owners_die_before_they_take_over (void)
 
 /* Three nodes keep all keys when @test begins. */
 static void
+test_only_owners_propose (void)
+{
+  guint n_granted = 0;
+
+  choose_members (0, N_NODES);
+  for (guint i = 0; i < N_NODES; i++)
+    {
+      const InfDhtRequest deletion = { .verb = INF_DHT_ACCEPT,
+                                       .epoch = epoch.number,
+                                       .key = (char *)"peer/other/a",
+                                       .number = 1000000 + i };
+      g_auto (InfDhtReply) reply = { 0 };
+
+      inf_dht_replica_answer (find_owner (&epoch, deletion.key)->replica, &nodes[i].member.id,
+                              &deletion, now_us, &reply);
+      n_granted += reply.verdict == INF_DHT_GRANTED;
+    }
+  g_assert_cmpuint (n_granted, ==, INF_DHT_MAX_OWNERS);
+}
+
+static void
 run_with_nodes (gconstpointer test)
 {
   static const InfDhtPort port = { ask, is_alive, fetch_epoch, wake_at };
@@ -266,5 +287,6 @@ main (int argc, char **argv)
   g_test_add_data_func ("/dht/recovery/one-owner", test_one_owner_is_enough, run_with_nodes);
   g_test_add_data_func ("/dht/recovery/mid-move", test_new_owners_die_before_they_take_over,
                         run_with_nodes);
+  g_test_add_data_func ("/dht/only-owners-propose", test_only_owners_propose, run_with_nodes);
   return g_test_run ();
 }
