@@ -503,13 +503,18 @@ add_copy (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id, guint64 *
 {
   char *path = NULL;
   int to = inf_store_create_temporary (store, &path, error);
+  gboolean is_added = FALSE;
+  struct stat info;
 
   if (to < 0)
     return FALSE;
-  gboolean is_added
-      = ioctl (to, FICLONE, fd) == 0
-            ? hash_and_adopt (store, path, to, -1, copy, ret_id, ret_size_bytes, error)
-            : hash_and_adopt (store, path, fd, to, copy, ret_id, ret_size_bytes, error);
+  if (ioctl (to, FICLONE, fd) == 0)
+    is_added = hash_and_adopt (store, path, to, -1, copy, ret_id, ret_size_bytes, error);
+  else if (fstat (fd, &info) != 0
+           || inf_store_has_room (store, 0, MIN (info.st_size, info.st_blocks * 512), error))
+    is_added = hash_and_adopt (store, path, fd, to, copy, ret_id, ret_size_bytes, error);
+  else
+    inf_store_discard (store, path);
   close (to);
   return is_added;
 }

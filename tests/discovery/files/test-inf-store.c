@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -318,16 +320,34 @@ statvfs (const char *path, struct statvfs *info)
   return 0;
 }
 
+static gboolean
+can_share_blocks (Fixture *fixture)
+{
+  int from = open (fixture->file, O_RDONLY), to = open (fixture->dir, O_TMPFILE | O_WRONLY, 0600);
+  gboolean can = ioctl (to, FICLONE, from) == 0;
+
+  close (from);
+  close (to);
+  return can;
+}
+
 /* What a job left on its host's disk is there already: to hash it takes no room. */
 static void
 test_nothing_fits_on_a_full_disk (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
+  InfObjectId id;
 
   disk_is_full = TRUE;
   g_assert_true (inf_store_has_room (fixture->store, 4096, 0, &error));
   g_assert_false (inf_store_has_room (fixture->store, 4096, 4096, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+  g_clear_error (&error);
+  /* Nor does a copy; where the file system can share blocks, that takes none either. */
+  if (inf_store_add_file (fixture->store, fixture->file, NULL, &id, NULL, &error))
+    g_assert_true (can_share_blocks (fixture));
+  else
+    g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   disk_is_full = FALSE;
   g_assert_false (inf_store_has_room (fixture->store, (guint64)2 << 30, 0, NULL));
 }
