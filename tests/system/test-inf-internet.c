@@ -66,6 +66,18 @@ test_never_inside (void)
       g_error ("not refused: %s", lines[i]);
 }
 
+/* A campus has public addresses inside. */
+static void
+test_never_a_public_address_inside (void)
+{
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "ash", "ip route add 93.184.216.0/24 via 10.99.0.4", NULL), ==, 0);
+  expect ("http://example.org/hello", "it is in a network of this machine's own");
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", "ip route delete 93.184.216.0/24", NULL), ==,
+                   0);
+  expect ("http://example.org/hello", ANSWERED);
+}
+
 static void
 test_where_the_owner_allows_it (void)
 {
@@ -246,6 +258,7 @@ add_tests (void)
   grid_must (grid, "ash", "host", "set", "--internet=yes", NULL);
   g_test_add_func ("/internet/by-who-allows-it", test_by_who_allows_it);
   g_test_add_func ("/internet/never-inside", test_never_inside);
+  g_test_add_func ("/internet/never-a-public-address-inside", test_never_a_public_address_inside);
   g_test_add_func ("/internet/where-the-owner-allows-it", test_where_the_owner_allows_it);
   g_test_add_func ("/internet/some-names", test_some_names);
   g_test_add_func ("/internet/the-owner-sees-whom-it-asks", test_the_owner_sees_whom_it_asks);
