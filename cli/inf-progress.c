@@ -131,8 +131,11 @@ inf_progress_render_line (GVariant *job)
   GString *line = g_string_new (lookup_text (job, "state"));
   const char *reason = lookup_text (job, "reason");
   double fraction = lookup_fraction (job);
+  gboolean is_held_up = FALSE;
   guint32 attempt = 1;
 
+  if (g_variant_lookup (job, "held-up", "b", &is_held_up) && is_held_up)
+    reason = lookup_text (job, "progress-text");
   g_variant_lookup (job, "attempt", "u", &attempt);
   if (attempt > 1)
     g_string_append_printf (line, " (attempt %u)", attempt);

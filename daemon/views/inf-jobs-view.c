@@ -103,6 +103,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert (&dict, "progress", "d", inf_job_get_progress (job));
   g_variant_dict_insert (&dict, "progress-text", "s",
                          text_or_empty (inf_job_get_progress_text (job)));
+  g_variant_dict_insert (&dict, "held-up", "b", inf_job_is_held_up (job));
   g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
   g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
   g_variant_dict_insert (&dict, "nodes", "u",

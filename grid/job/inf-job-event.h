@@ -94,7 +94,7 @@ typedef struct
  * @INF_JOB_EVENT_TERMINATED: nothing of the program that could end by itself is left
  * @INF_JOB_EVENT_PROGRESS: fraction, text
  * @INF_JOB_EVENT_MOVED: text: how far files are: inputs are read or on their way, or outputs are.
- *   What moves is not late
+ *   What moves is not late. flag: they wait for this machine, and the text says why
  * @INF_JOB_EVENT_HELD_UP: text: whom or what the job waits for in the midst of a step; %NULL:
  * nothing any more
  * @INF_JOB_EVENT_SUMMARY: text: the program's own one-line summary

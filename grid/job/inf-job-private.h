@@ -55,6 +55,7 @@ struct _InfJob
   double progress;
   char *progress_text;
   char *movement; /* of files in the present step, or what holds it up; not stored, NULL without */
+  gboolean is_held_up; /* which of the two */
   char *summary;
   guint64 worst_case_ucredits;
   int exit_status;

@@ -330,6 +330,13 @@ inf_job_get_progress_text (const InfJob *job)
   return job->movement ? job->movement : job->progress_text;
 }
 
+/* Returns: whether its progress text says what holds it up */
+gboolean
+inf_job_is_held_up (const InfJob *job)
+{
+  return job->movement && job->is_held_up;
+}
+
 const char *
 inf_job_get_summary (const InfJob *job)
 {

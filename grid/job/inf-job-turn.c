@@ -41,6 +41,7 @@ inf_job_turn_moved (InfJobTurn *turn, const InfJobEvent *event, gint64 timeout_u
   job->deadline_us = turn->now_us + timeout_us;
   g_free (job->movement);
   job->movement = inf_job_text_clean (event->text, -1, MAX_MOVEMENT_BYTES);
+  job->is_held_up = event->flag;
 }
 
 /* Whether every host has answered in the present step. */

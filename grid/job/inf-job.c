@@ -499,6 +499,7 @@ dispatch (InfJobTurn *turn, const InfJobEvent *event)
     {
       g_free (job->movement);
       job->movement = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+      job->is_held_up = TRUE;
       return;
     }
   if (event->type == INF_JOB_EVENT_KEEP_REQUESTED)

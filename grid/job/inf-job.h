@@ -93,6 +93,7 @@ char *inf_job_dup_state_text (const InfJob *job);
 int inf_job_get_exit_status (const InfJob *job);
 double inf_job_get_progress (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
+gboolean inf_job_is_held_up (const InfJob *job);
 const char *inf_job_get_summary (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
 GVariant *inf_job_describe_spent (const InfJob *job);

@@ -28,14 +28,14 @@ collect_again (gpointer user_data)
     inf_job_answer_free (answer);
 }
 
-/* Outputs that don't fit fail a job at once only where it is not to wait for anything. */
+/* Outputs are paid for, and the host's copy goes with the lease. */
 static gboolean
 waits_for_room (InfJob *job, InfLeaseClient *client, const GError *error)
 {
   gint64 began_unix_us = inf_job_get_step (job, INF_JOB_COLLECTING)->began_unix_us;
 
   return inf_db_is_stuck ()
-         || (inf_job_get_spec (job)->wait_for_hosts && inf_lease_client_get_statement (client)
+         || (inf_lease_client_get_statement (client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
              && g_get_real_time () - began_unix_us < MAX_ROOM_WAIT_US);
 }
@@ -48,7 +48,8 @@ collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
     {
       g_autofree char *text
           = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
-      InfJobEvent moved = { .type = INF_JOB_EVENT_MOVED, .round = answer->round, .text = text };
+      InfJobEvent moved
+          = { .type = INF_JOB_EVENT_MOVED, .round = answer->round, .text = text, .flag = TRUE };
 
       inf_job_runner_handle (answer->runner, &moved);
       g_timeout_add_once (WRITE_RETRY_S * 1000, collect_again,
@@ -116,7 +117,7 @@ write_down (gpointer user_data)
       return G_SOURCE_REMOVE;
     }
   g_autofree char *text = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
-  InfJobEvent event = { .type = INF_JOB_EVENT_MOVED, .text = text };
+  InfJobEvent event = { .type = INF_JOB_EVENT_MOVED, .text = text, .flag = TRUE };
   inf_job_runner_handle (self, &event);
   return G_SOURCE_CONTINUE;
 }

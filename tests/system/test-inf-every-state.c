@@ -77,7 +77,8 @@ expect_no_crash (const char *host)
 
   lab_fixture_sh (
       grid->lab, host,
-      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion' $INFINITY_HOME/daemon.log",
+      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion|bill can.t be recorded' "
+      "$INFINITY_HOME/daemon.log",
       &report);
   g_assert_cmpstr (report, ==, "");
 }
@@ -224,11 +225,20 @@ static void
 test_fault (gconstpointer data)
 {
   guint number = GPOINTER_TO_UINT (data);
+  const char *state = states[number % G_N_ELEMENTS (states)];
+  void (*strike) (void) = faults[number / G_N_ELEMENTS (states)].strike;
 
-  halt_in (states[number % G_N_ELEMENTS (states)], faults[number / G_N_ELEMENTS (states)].is_alone);
-  faults[number / G_N_ELEMENTS (states)].strike ();
+  halt_in (state, faults[number / G_N_ELEMENTS (states)].is_alone);
+  strike ();
   go_on ();
   expect_done ();
+  /* What has run to its end is neither run nor paid again. */
+  if ((strike == kill_submitter || strike == stop_submitter)
+      && strstr ("collecting settling keeping", state))
+    {
+      g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+      g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);
+    }
 }
 
 static void

@@ -201,12 +201,19 @@ test_host_without_room (void)
   grid_await_clean (grid);
 }
 
-/* What comes home leaves the disk room to breathe, and takes nothing along when it does not fit. */
+static gboolean
+says_no_room (gpointer grid)
+{
+  g_autofree char *said = grid_read (grid, "oak", "run.err");
+
+  return said && strstr (said, "waiting for this machine's disk: elm: no room for");
+}
+
+/* What comes home leaves the disk room to breathe, and waits for that: it is paid for. */
 static void
 test_submitter_without_room (void)
 {
   g_autoptr (Grid) grid = start (2);
-  g_autofree char *job = NULL;
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak",
                                    "mkdir -p $INFINITY_HOME/objects && "
@@ -214,14 +221,14 @@ test_submitter_without_room (void)
                                    "mkdir $INFINITY_HOME/objects/tmp",
                                    NULL),
                    ==, 0);
-  grid_refused (grid, 125, "no room for", "oak", "run", payload, "output", "40", NULL);
-  job = grid_submit (grid, "oak", payload, "output", "40", NULL);
-  grid_await_text (grid, job, "progress-text", "no room for");
+  g_autoptr (InfLabProcess) run
+      = grid_spawn (grid, "oak", "run", "run", payload, "output", "40", NULL);
+  grid_poll (says_no_room, grid, GRID_TIMEOUT_MS, "run says what it waits for");
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "oak",
                       "mount -t tmpfs -o remount,size=200m none $INFINITY_HOME/objects", NULL),
       ==, 0);
-  g_assert_cmpint (await_end (grid, job), ==, 0);
+  g_assert_cmpint (grid_await_exit (run), ==, 0);
   grid_await_clean (grid);
 }
 
