@@ -420,7 +420,8 @@
                                                                         keeping done failed cancelled
       reason s           why it waits or failed, "" otherwise           failure s         an error's name, "" otherwise
       cause a{sv}        the reason for programs, as docs/causes.md has it: code s and what it is about; empty where there is none
-      progress d         0 to 1, -1 unknown           progress-text s   the program's own words
+      progress d         0 to 1, -1 unknown           progress-text s   the program's own words, or how far its files are
+      held-up b          whether progress-text says what it waits for instead: a silent host, a full disk
       summary s          the program's last summary   exit-status i     of the program, -1 before
       nodes u            asked for                    hosts as          names, rank 0's first
       spent t            so far, micro-credits        host-spent a(st)  host name, micro-credits, of all attempts
@@ -628,6 +629,7 @@
       sha256 s           name s                       what it is called there, "" for nothing
       size t             peer s                       whole id of the member that shares it
       peer-name s        here b                       whether that is this node
+      peer-address s     host:port of that member's links; "" where none is known
       rtt-us x           round trip to it from here, 0 here, -1 unknown
       rtt-forecast b     whether that was not measured but foretold
       guest s            where a node has it that is not Infinity, which PEER answers for: what that is called; "" otherwise

@@ -95,18 +95,63 @@ inf_web_answer_finding (InfHttpCall *call, gpointer web)
   inf_http_call_answer (call, 200, g_variant_builder_end (&found));
 }
 
+/* A file that is being opened for a call */
+typedef struct
+{
+  InfStore *store;
+  InfObjectId id;
+  char *name;
+  guint64 size_bytes;
+} Opening;
+
+static void
+opening_free (gpointer data)
+{
+  Opening *opening = data;
+
+  inf_store_unref (opening->store);
+  g_free (opening->name);
+  g_free (opening);
+}
+
+/* Few clients hash what they get, so the store does, at a file's first use since the start. */
+static void
+open_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
+{
+  Opening *opening = data;
+  GError *error = NULL;
+  int fd = inf_store_open_object (opening->store, &opening->id, &opening->size_bytes, &error);
+
+  if (fd >= 0)
+    g_task_return_int (task, fd);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_opened (GObject *source, GAsyncResult *result, gpointer call)
+{
+  const Opening *opening = g_task_get_task_data (G_TASK (result));
+  GError *error = NULL;
+  int fd = (int)g_task_propagate_int (G_TASK (result), &error);
+
+  if (fd >= 0)
+    inf_web_offer (call, opening->name, fd, opening->size_bytes);
+  else
+    inf_http_call_answer_error (call, error);
+}
+
 static void
 answer_bytes (InfHttpCall *call, InfNode *node, const InfKeptFile *file)
 {
-  GError *error = NULL;
-  guint64 size_bytes;
-  /* the client has named the hash, and to check it here would hold up the main loop */
-  int fd = inf_store_open_unchecked (inf_node_get_store (node), &file->id, &size_bytes, &error);
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_opened, call);
+  Opening *opening = g_new0 (Opening, 1);
 
-  if (fd >= 0)
-    inf_web_offer (call, file->name, fd, size_bytes);
-  else
-    inf_http_call_answer_error (call, error);
+  opening->store = inf_store_ref (inf_node_get_store (node));
+  opening->id = file->id;
+  opening->name = g_strdup (file->name);
+  g_task_set_task_data (task, opening, opening_free);
+  g_task_run_in_thread (task, open_in_thread);
 }
 
 /* Where others have what this node lacks */

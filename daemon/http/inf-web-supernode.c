@@ -4,13 +4,18 @@
 #include "common/inf-error.h"
 #include "daemon/views/inf-views.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/registry/inf-registry-messages.h"
 
 #include <string.h>
 
 /* What a supernode does for nodes that aren't Infinity. Any member can, whether it keeps a registry
  * for others or not: it asks those that do. */
 
-#define MAX_LISTED 1000
+static gboolean
+is_there (const InfPeerInfo *info)
+{
+  return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
+}
 
 /* registering */
 
@@ -93,7 +98,7 @@ is_wanted (const Search *search, const InfFinding *finding)
 
   for (char **hash = search->hashes; *hash && !has_hash; hash++)
     has_hash = inf_resource_has_hash (resource, *hash);
-  return has_hash && (!search->file_name || g_str_has_prefix (resource->name, search->file_name))
+  return has_hash && (!search->file_name || inf_resource_has_name (resource, search->file_name))
          && (!search->node_name || g_str_equal (node, search->node_name));
 }
 
@@ -124,28 +129,25 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_http_call_answer_error (search->call, error);
 }
 
-/* Of a node whose name alone is known, what is registered here: members are asked by what they
- * share, not for all of it. */
-static void
-answer_node (Search *search, InfNode *node)
+/* Returns: (transfer full): terms for the members of that name, or else for a guest */
+static char **
+name_node (InfNode *node, const char *name)
 {
-  g_autoptr (GPtrArray) registered = inf_registry_list (inf_node_get_registry (node), NULL);
-  g_autoptr (GPtrArray) findings = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (node));
-  g_autoptr (GHashTable) by_id = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+  GPtrArray *terms = g_ptr_array_new ();
 
-  for (guint i = 0; i < members->len; i++)
-    g_hash_table_insert (by_id, &((InfPeerInfo *)members->pdata[i])->id, members->pdata[i]);
-  for (guint i = 0; i < registered->len && findings->len < MAX_LISTED; i++)
+  for (guint i = 0; i < members->len && terms->len < INF_SEARCH_MAX_TERMS; i++)
     {
-      InfResource *resource = registered->pdata[i];
-      InfFinding finding = { .resource = resource,
-                             .peer = g_hash_table_lookup (by_id, &resource->peer),
-                             .rtt_us = -1 };
-      if (finding.peer && is_wanted (search, &finding))
-        g_ptr_array_add (findings, g_memdup2 (&finding, sizeof finding));
+      const InfPeerInfo *member = members->pdata[i];
+      if (!g_str_equal (member->name, name) || !is_there (member))
+        continue;
+      g_autofree char *id = inf_peer_id_to_text (&member->id);
+      g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
     }
-  answer_findings (search, findings, findings->len == MAX_LISTED);
+  if (terms->len == 0)
+    g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, name, NULL));
+  g_ptr_array_add (terms, NULL);
+  return (char **)g_ptr_array_free (terms, FALSE);
 }
 
 static gboolean
@@ -174,17 +176,18 @@ begin_search (InfHttpCall *call, InfNode *node, char **hashes)
   search->hashes = hashes;
   search->file_name = inf_http_call_get_query (call, "file_name");
   search->node_name = inf_http_call_get_query (call, "node_name");
-  const char *by_name[] = { search->file_name, NULL };
   if (!check_hashes (hashes, &error) || !inf_view_require_grid (node, &error))
-    inf_http_call_answer_error (call, error);
-  else if (!hashes[0] && !search->file_name && search->node_name)
-    answer_node (search, node);
-  else
     {
-      const char *const *terms = hashes[0] ? (const char *const *)hashes : by_name;
-      inf_registry_search_async (inf_node_get_registry (node), terms, NULL, on_searched,
-                                 g_steal_pointer (&search));
+      inf_http_call_answer_error (call, error);
+      return;
     }
+  const char *by_name[] = { search->file_name, NULL };
+  g_auto (GStrv) terms = hashes[0] ? g_strdupv (hashes)
+                         : !search->file_name && search->node_name
+                             ? name_node (node, search->node_name)
+                             : g_strdupv ((char **)by_name);
+  inf_registry_search_async (inf_node_get_registry (node), (const char *const *)terms, NULL,
+                             on_searched, g_steal_pointer (&search));
 }
 
 /* GET /api/supernode/search?hash_ids=…&file_name=…&node_name=… */
@@ -218,12 +221,6 @@ describe_member (const InfPeerInfo *info)
   g_variant_dict_insert (&dict, "guest", "b", FALSE);
   g_variant_dict_insert (&dict, "supernode", "b", info->supernode >= INF_SUPERNODE_ELECTED);
   return g_variant_dict_end (&dict);
-}
-
-static gboolean
-is_there (const InfPeerInfo *info)
-{
-  return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
 }
 
 /* GET /api/supernode/alive */

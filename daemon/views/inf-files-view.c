@@ -60,12 +60,14 @@ describe_finding (const InfFinding *finding)
   const InfResource *resource = finding->resource;
   g_autofree char *hex = inf_sha256_to_hex (resource->id.bytes);
   g_autofree char *peer = inf_peer_id_to_text (&finding->peer->id);
+  char **addresses = finding->peer->addresses;
 
   g_variant_dict_insert (&dict, "sha256", "s", hex);
   g_variant_dict_insert (&dict, "name", "s", resource->name);
   g_variant_dict_insert (&dict, "size", "t", resource->size_bytes);
   g_variant_dict_insert (&dict, "peer", "s", peer);
   g_variant_dict_insert (&dict, "peer-name", "s", finding->peer->name);
+  g_variant_dict_insert (&dict, "peer-address", "s", addresses && addresses[0] ? addresses[0] : "");
   g_variant_dict_insert (&dict, "here", "b", finding->peer->is_self && !*resource->address);
   g_variant_dict_insert (&dict, "rtt-us", "x", finding->rtt_us);
   g_variant_dict_insert (&dict, "rtt-forecast", "b", finding->is_forecast);

@@ -190,21 +190,6 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
   return TRUE;
 }
 
-/**
- * inf_registry_list:
- * @registry: a registry
- * @peer: (nullable): a member; %NULL for all
- *
- * Returns: (transfer full) (element-type InfResource): what is registered here, one member's after
- *   the other's: this node's and its guests'; at a supernode also that of the members that have
- *   chosen it
- */
-GPtrArray *
-inf_registry_list (InfRegistry *registry, const InfPeerId *peer)
-{
-  return inf_resource_table_list (registry->table, peer);
-}
-
 /* Who is alive, and who is a supernode */
 
 static gboolean

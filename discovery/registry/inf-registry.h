@@ -45,8 +45,6 @@ void inf_registry_stop (InfRegistry *registry);
 void inf_registry_set_wish (InfRegistry *registry, InfSupernodeWish wish);
 gboolean inf_registry_is_supernode (InfRegistry *registry);
 
-GPtrArray *inf_registry_list (InfRegistry *registry, const InfPeerId *peer);
-
 void inf_registry_search_async (InfRegistry *registry, const char *const *terms,
                                 GCancellable *cancellable, GAsyncReadyCallback callback,
                                 gpointer user_data);

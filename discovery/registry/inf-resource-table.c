@@ -14,6 +14,7 @@ struct _InfResourceTable
   GTree *by_peer;
   GTree *by_id;
   GTree *by_name;
+  GTree *by_guest;    /* those of guests only */
   GHashTable *counts; /* InfPeerId → how many it shares; nobody who shares nothing */
   GQueue gone;        /* of InfPeerId: who left something in the trees */
 };
@@ -47,6 +48,15 @@ compare_names (gconstpointer a, gconstpointer b, gpointer data)
   return order != 0 ? order : compare_ids (a, b, data);
 }
 
+static int
+compare_guests (gconstpointer a, gconstpointer b, gpointer data)
+{
+  const InfResource *one = a, *other = b;
+  int order = strcmp (one->guest, other->guest);
+
+  return order != 0 ? order : compare_ids (a, b, data);
+}
+
 InfResourceTable *
 inf_resource_table_new (void)
 {
@@ -55,6 +65,7 @@ inf_resource_table_new (void)
   table->by_peer = g_tree_new_full (compare_peers, NULL, NULL, (GDestroyNotify)inf_resource_unref);
   table->by_id = g_tree_new_full (compare_ids, NULL, NULL, NULL);
   table->by_name = g_tree_new_full (compare_names, NULL, NULL, NULL);
+  table->by_guest = g_tree_new_full (compare_guests, NULL, NULL, NULL);
   table->counts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   return table;
 }
@@ -66,6 +77,7 @@ inf_resource_table_free (InfResourceTable *table)
     return;
   g_tree_unref (table->by_id);
   g_tree_unref (table->by_name);
+  g_tree_unref (table->by_guest);
   g_tree_unref (table->by_peer);
   g_hash_table_unref (table->counts);
   g_queue_clear_full (&table->gone, g_free);
@@ -129,6 +141,8 @@ inf_resource_table_put (InfResourceTable *table, InfResource *resource)
   g_tree_insert (table->by_peer, held, held);
   g_tree_insert (table->by_id, held, held);
   g_tree_insert (table->by_name, held, held);
+  if (*held->address)
+    g_tree_insert (table->by_guest, held, held);
   set_count (table, &held->peer, count + 1);
   return TRUE;
 }
@@ -138,6 +152,7 @@ remove_everywhere (InfResourceTable *table, const InfResource *resource)
 {
   g_tree_remove (table->by_id, resource);
   g_tree_remove (table->by_name, resource);
+  g_tree_remove (table->by_guest, resource);
   g_tree_remove (table->by_peer, resource);
 }
 
@@ -163,27 +178,24 @@ inf_resource_table_take (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_list:
  * @table: a table
- * @peer: (nullable): a member; %NULL for all of them
+ * @peer: a member
  *
- * Returns: (transfer full) (element-type InfResource): what it shares, by content; of all, one
- *   member's after the other's
+ * Returns: (transfer full) (element-type InfResource): what it shares, by content
  */
 GPtrArray *
 inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
 {
   GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
-  InfResource first = { .address = "" };
+  const InfResource first = { .peer = *peer, .address = "" };
 
-  if (peer)
-    first.peer = *peer;
+  if (!g_hash_table_contains (table->counts, peer))
+    return list;
   for (GTreeNode *node = g_tree_lower_bound (table->by_peer, &first); node;
        node = g_tree_node_next (node))
     {
       InfResource *resource = g_tree_node_value (node);
-      if (peer && !inf_peer_id_equal (&resource->peer, peer))
+      if (!inf_peer_id_equal (&resource->peer, peer))
         break;
-      if (!g_hash_table_contains (table->counts, &resource->peer))
-        continue;
       g_ptr_array_add (list, inf_resource_ref (resource));
     }
   return list;
@@ -253,10 +265,31 @@ collect (InfResourceTable *table, GTree *tree, const InfResource *first,
   return TRUE;
 }
 
+static gboolean
+collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrArray *found)
+{
+  InfResource first = { .name = term, .address = "" };
+  InfObjectId last;
+
+  if (g_str_has_prefix (term, INF_TERM_GUEST))
+    {
+      first.guest = term + strlen (INF_TERM_GUEST);
+      return collect (table, table->by_guest, &first, inf_resource_is_of_node, term, max_found,
+                      found);
+    }
+  if (g_str_has_prefix (term, INF_TERM_MEMBER)
+      && inf_peer_id_from_text (term + strlen (INF_TERM_MEMBER), &first.peer))
+    return collect (table, table->by_peer, &first, inf_resource_is_of_node, term, max_found, found);
+  return collect (table, table->by_name, &first, inf_resource_has_name, term, max_found, found)
+         && (!inf_hash_range (term, &first.id, &last)
+             || collect (table, table->by_id, &first, inf_resource_has_hash, term, max_found,
+                         found));
+}
+
 /**
  * inf_resource_table_find:
  * @table: a table
- * @terms: (array zero-terminated=1): beginnings of hashes or names, none of them empty
+ * @terms: (array zero-terminated=1): beginnings of hashes or names, or nodes; none of them empty
  * @max_found: how much is wanted
  * @ret_has_more: (out): whether there is more
  *
@@ -271,15 +304,7 @@ inf_resource_table_find (InfResourceTable *table, const char *const *terms, guin
 
   *ret_has_more = FALSE;
   for (guint i = 0; terms[i]; i++)
-    {
-      InfResource first = { .name = terms[i], .address = "" };
-      InfObjectId last;
-      if (!collect (table, table->by_name, &first, inf_resource_has_name, terms[i], max_found,
-                    found)
-          || (inf_hash_range (terms[i], &first.id, &last)
-              && !collect (table, table->by_id, &first, inf_resource_has_hash, terms[i], max_found,
-                           found)))
-        *ret_has_more = TRUE;
-    }
+    if (!collect_term (table, terms[i], max_found, found))
+      *ret_has_more = TRUE;
   return found;
 }

@@ -125,15 +125,29 @@ inf_resource_has_name (const InfResource *resource, const char *beginning)
   return g_ascii_strncasecmp (resource->name, beginning, strlen (beginning)) == 0;
 }
 
+/* Returns: whether @term names its guest, or the member that has it or answers for that guest */
+gboolean
+inf_resource_is_of_node (const InfResource *resource, const char *term)
+{
+  InfPeerId member;
+
+  if (g_str_has_prefix (term, INF_TERM_GUEST))
+    return *resource->address && g_str_equal (resource->guest, term + strlen (INF_TERM_GUEST));
+  return g_str_has_prefix (term, INF_TERM_MEMBER)
+         && inf_peer_id_from_text (term + strlen (INF_TERM_MEMBER), &member)
+         && inf_peer_id_equal (&resource->peer, &member);
+}
+
 /**
  * inf_resource_matches:
  * @resource: a resource
  * @term: what somebody looks for, not empty
  *
- * Returns: whether @term is the beginning of its name or of its hash
+ * Returns: whether @term is the beginning of its name or of its hash, or names its node
  */
 gboolean
 inf_resource_matches (const InfResource *resource, const char *term)
 {
-  return inf_resource_has_name (resource, term) || inf_resource_has_hash (resource, term);
+  return inf_resource_has_name (resource, term) || inf_resource_has_hash (resource, term)
+         || inf_resource_is_of_node (resource, term);
 }

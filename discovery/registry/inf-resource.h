@@ -5,6 +5,11 @@
 
 G_BEGIN_DECLS
 
+/* Terms for all that one node shares begin so, as no name and no hash does; a member's whole id or
+ * a guest's name follows. */
+#define INF_TERM_MEMBER "/member/"
+#define INF_TERM_GUEST "/guest/"
+
 /**
  * InfResource:
  * @peer: the member that shares it
@@ -35,6 +40,7 @@ void inf_resource_unref (InfResource *resource);
 
 gboolean inf_resource_has_hash (const InfResource *resource, const char *digits);
 gboolean inf_resource_has_name (const InfResource *resource, const char *beginning);
+gboolean inf_resource_is_of_node (const InfResource *resource, const char *term);
 gboolean inf_resource_matches (const InfResource *resource, const char *term);
 gboolean inf_resource_address_is_valid (const char *address);
 gboolean inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_last);

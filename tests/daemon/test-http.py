@@ -10,6 +10,7 @@ import contextlib
 import hashlib
 import http.client
 import http.server
+import itertools
 import json
 import os
 import re
@@ -449,7 +450,7 @@ def test_guests(node):
         status, _, told = node.post("/api/supernode/register", answer, token=token)
         assert (status, told["name"], told["resources"]) == (200, "ash", 2), told
         assert node.post("/api/supernode/register", {**answer, "name": "elm"})[0] == 409, "two at one address"
-        for query in (f"/{hash_id}", f"?hash_ids={'c' * 64},{hash_id}", "?file_name=wea", "?file_name=wea&node_name=ash",
+        for query in (f"/{hash_id}", f"?hash_ids={'c' * 64},{hash_id}", "?file_name=Wea", "?file_name=wea&node_name=ash",
                       f"?hash_ids={hash_id}&node_name=ash"):
             found, = node.get(f"/api/supernode/search{query}", token=token)
             assert (found["guest"], found["sha256"], found["name"], found["size"]) == ("ash", hash_id, "weather.csv", 12), found
@@ -465,6 +466,26 @@ def test_guests(node):
         assert names_of(node.post("/api/supernode/alive", {"node_name": "ash"}, token=token)[2]) == ["ash", "oak"]
     assert names_of(node.post("/api/supernode/alive", {}, token=token)[2]) == ["oak"], "it is dead"
     assert node.get("/api/supernode/search?node_name=ash") == []
+
+
+def test_a_guest_may_miss_once(node):
+    """Every other question goes unanswered, and it stays."""
+    asked = threading.Semaphore(0)
+    statuses = itertools.cycle((503, 200))
+
+    class Moody(Guest):
+        def do_GET(self):
+            self.send_response(next(statuses))
+            self.end_headers()
+            asked.release()
+
+    with serve(Moody) as location:
+        assert node.post("/api/supernode/register", {"name": "bay", "location": location})[0] == 200
+        for _ in range(2):
+            assert asked.acquire(timeout=TIMEOUT_S), "it is asked no more"
+        assert names_of(node.get("/api/supernode/alive")) == ["bay", "oak"]
+    assert node.post("/api/supernode/alive", {"node_name": 7})[0] == 400
+    assert names_of(node.post("/api/supernode/alive", {})[2]) == ["oak"]
 
 
 def test_guests_lead_nowhere(node):
@@ -514,7 +535,7 @@ def test_guests_never_end(node):
 TESTS = (test_connections_leave_nothing, test_bodies_of_strangers_are_not_kept,
          test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_node_token, test_resources, test_table,
-         test_table_by_etags, test_table_by_prefix, test_guests,
+         test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
          test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
          test_only_files_come_in_parts, test_strangers_displace_no_download, test_all_places_wait,
          test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,

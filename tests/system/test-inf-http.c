@@ -187,6 +187,13 @@ test_nothing_but_curl (void)
   /* who dies is gone, and all that they had */
   Look members = { grid, "oak", by_hash, "peer-name", "ash" };
   grid_poll (is_there, &members, FOUND_WITHIN_MS, "oak finds what ash shares");
+  Look located = { grid, "oak", by_hash, "peer-address", "10.99.0.3:7848" };
+  g_assert_true (is_there (&located));
+  Look of_member = { grid, "fir", "/api/supernode/search?node_name=ash", "name", "numbers" };
+  grid_poll (is_there, &of_member, FOUND_WITHIN_MS, "fir finds all that ash shares");
+  g_autofree char *by_guest = g_strconcat ("/api/supernode/search?node_name=", guest, NULL);
+  Look of_guest = { grid, "fir", by_guest, "name", "weather" };
+  g_assert_true (is_there (&of_guest));
   inf_lab_kill (grid->lab, "ash", &error);
   g_assert_no_error (error);
   g_test_timer_start ();

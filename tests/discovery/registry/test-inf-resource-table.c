@@ -98,8 +98,8 @@ test_the_departed_leave_nothing (void)
     ;
   g_assert_true (inf_resource_table_put (table, again));
   g_assert_cmpuint (count (table, "same"), ==, 2);
-  g_autoptr (GPtrArray) all = inf_resource_table_list (table, NULL);
-  g_assert_cmpuint (all->len, ==, 2);
+  g_autoptr (GPtrArray) all = inf_resource_table_list (table, &oak);
+  g_assert_cmpuint (all->len, ==, 1);
 }
 
 static void
