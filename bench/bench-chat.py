@@ -24,7 +24,7 @@ IDLE_S = 10
 KILL_EVERY_S = 1
 # A room takes five a second of each.
 SAY_EVERY_S = 0.26
-MPI_NAMES = {"mpiexec", "orted", "infinity-chat-r"}
+MAX_TABLE_MEMBERS = 31
 
 
 class Person:
@@ -139,6 +139,12 @@ def ping_pong_ms(lab):
     return 1000 * ping["pairs"][0]["round_trip_s"][0]
 
 
+def has_table_settled(lab):
+    """A minute after the start all nodes take over their parts of it, once, which is no work of the chat's."""
+    stats = (json.loads(lab.on(host, lab.infinity, "table", "stats", "--json")) for host in lab.hosts)
+    return all(each["members"] == min(len(lab.hosts), MAX_TABLE_MEMBERS) and each["ready"] == each["shards"] for each in stats)
+
+
 def delays_ms(room, n_messages):
     """Of one message at a time, to each of the others."""
     delays = []
@@ -157,23 +163,23 @@ def delays_ms(room, n_messages):
 
 
 def processes_of(lab):
-    """Name and host of each process in the lab, by its number here."""
-    parents, names = {}, {}
+    """The host of each process in the lab, by its number here."""
+    parents = {}
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-                name, rest = file.read().split("(", 1)[1].rsplit(")", 1)
+                rest = file.read().rpartition(")")[2]
         except OSError:
             continue  # ended meanwhile
-        parents[int(pid)], names[int(pid)] = int(rest.split()[1]), name
+        parents[int(pid)] = int(rest.split()[1])
     hosts = {pid: host for host, pid in lab.pids.items()}
     found = {}
-    for pid, name in names.items():
+    for pid in parents:
         above = pid
         while above and above not in hosts:
             above = parents.get(above, 0)
         if above:
-            found[pid] = (name, hosts[above])
+            found[pid] = hosts[above]
     return found
 
 
@@ -187,8 +193,8 @@ def processor_s(pid):
 
 
 def idle_percent(lab, room):
-    """Of a core: what the busiest guest's own processes take, and what the room's host has for one guest."""
-    watched = {pid: host for pid, (name, host) in processes_of(lab).items() if name in MPI_NAMES}
+    """Of a core: what all processes of the busiest guest's host take, and what the room's host has for one guest."""
+    watched = processes_of(lab)
     # they are started from outside
     watched.update({person.get_pid(): person.host for person in room.people})
     before = {pid: processor_s(pid) for pid in watched}
@@ -243,9 +249,14 @@ def count_faults(people):
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--people", type=int, default=16, help="how many, each on a host")
-    parser.add_argument("--messages", type=int, default=2000, help="how many are said while people are killed")
+    parser.add_argument("--messages", type=int, default=20000, help="how many are said while people are killed")
     options = parser.parse_args()
     with LabGrid(options.build_dir, n_hosts=options.people) as lab:
+        deadline = time.monotonic() + MPI_TIMEOUT_S
+        while not has_table_settled(lab):
+            if time.monotonic() > deadline:
+                sys.exit("the table does not settle")
+            time.sleep(1)
         ping_ms = ping_pong_ms(lab)
         with Room(lab) as room:
             by_link = delays_ms(room, 10 * options.rounds)

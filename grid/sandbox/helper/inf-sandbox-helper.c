@@ -39,6 +39,8 @@
 #define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
 #define MIN_WATCH_MS 10
 #define MAX_WATCH_MS 500
+/* while memory stays as it is: at the shortest pace, looking takes a hundredth of a core */
+#define MIN_STEADY_WATCH_MS 100
 /* while the end of the program is waited for */
 #define TERMINATING_WATCH_MS 50
 /* The program is gone, and its last words are on their way. */
@@ -68,6 +70,7 @@ typedef struct
   int proxy_fd;     /* given away once it is ready */
   pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
   gint64 next_check_us;
+  guint64 checked_memory_bytes;
   gboolean has_met_a_host;
   gboolean waits_to_send;
   GArray *signalled;       /* of gint64: who got SIGTERM; NULL before */
@@ -440,7 +443,9 @@ check_usage (Helper *helper)
   if (!watches_memory)
     return (int)max_wait_ms;
   guint64 wait_ms = (limits->memory_bytes - usage.memory_bytes) / FILL_BYTES_PER_MS;
-  return (int)CLAMP (wait_ms, MIN_WATCH_MS, max_wait_ms);
+  gboolean is_steady = usage.memory_bytes == helper->checked_memory_bytes;
+  helper->checked_memory_bytes = usage.memory_bytes;
+  return (int)CLAMP (wait_ms, is_steady ? MIN_STEADY_WATCH_MS : MIN_WATCH_MS, max_wait_ms);
 }
 
 static void
