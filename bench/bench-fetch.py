@@ -22,6 +22,7 @@ DELAYS_MS = (50, 500)
 IN_FLIGHT = 32
 HOST = "elm"
 SERVER = "example.org"
+SERVER_ADDRESS = "93.184.216.34"
 SLOW_PORT = 8081
 
 
@@ -59,10 +60,11 @@ class Fetcher:
         self.program = os.path.join(build_dir, "tasks", "taskfetch")
         self.lab = lab
 
-    def run(self, n_ranks, urls_file, *options, as_job=False):
+    def run(self, n_ranks, urls_file, *options, as_job=False, by_nginx=False):
         """As measure(). On the same host either way: a job goes through its proxy, plain mpiexec does not."""
         start = ([lab_grid.SUBMITTER, self.lab.infinity, "run", "--wait", "--force", "--to", ".", "--slots", str(n_ranks), "taskfetch"]
-                 if as_job else [HOST, "mpiexec", "--allow-run-as-root", "--oversubscribe", "-np", str(n_ranks), self.program])
+                 if as_job else [HOST, *([f"http_proxy=http://127.0.0.1:{nginx.PORT}"] if by_nginx else []),
+                                 "mpiexec", "--allow-run-as-root", "--oversubscribe", "-np", str(n_ranks), self.program])
         measured = measure(self.lab, *start, "--input", urls_file, "--concurrency", str(IN_FLIGHT), "--per-host", "1000", *options)
         with open(os.path.join(self.lab.directory, "fetch.jsonl"), encoding="utf-8") as file:
             lines = file.readlines()
@@ -113,7 +115,8 @@ def slow_pages(fetcher, n_slow):
 
 def without_delay(fetcher, urls_file, what, rounds):
     measured = rows.measure_in_turn(rounds, lambda: fetcher.time(2, urls_file, as_job=True), lambda: fetcher.time(2, urls_file))
-    return rows.Row(f"through the proxy, {what} without delay; direct", "s", *measured, ">= 0.8")
+    others = rows.measure_in_turn(rounds, lambda: fetcher.time(2, urls_file, by_nginx=True), lambda: fetcher.time(2, urls_file))
+    return rows.Row(f"through the proxy, {what} without delay (through nginx {others[2]:.2f}); direct", "s", *measured, ">= 0.8")
 
 
 def main():
@@ -122,10 +125,11 @@ def main():
     parser.add_argument("--slow-pages", type=int, default=N_SLOW, help="how many; 0 leaves their rows out")
     options = parser.parse_args()
     references.require(options.install, "nginx", "curl")
-    with lab_grid.LabGrid(options.build_dir, 2, outside=f"{SERVER}=93.184.216.34") as lab:
+    with lab_grid.LabGrid(options.build_dir, 2, outside=f"{SERVER}={SERVER_ADDRESS}") as lab:
         lab.on(HOST, lab.infinity, "host", "set", "--slots=2", "--internet=yes", "--internet-rate=0", "--internet-volume=0")
         write_lists(lab.directory, options.slow_pages)
         nginx.start(lab, lab.hosts[-1])
+        nginx.start(lab, HOST, proxy_for=SERVER_ADDRESS)
         serve = [*lab.enter(lab.hosts[-1]), sys.executable, os.path.abspath(__file__), "serve"]
         subprocess.Popen(serve, stdout=subprocess.PIPE).stdout.readline()  # it ends with the lab
         fetcher = Fetcher(os.path.abspath(options.build_dir), lab)

@@ -1,4 +1,4 @@
-"""nginx on a host of a lab: a fixed text at every path, and the lab's directory below /files/."""
+"""nginx on a host of a lab: a fixed text at every path, and the lab's directory below /files/; or a proxy for another."""
 
 import os
 
@@ -11,19 +11,33 @@ http {{
   access_log off; keepalive_requests 100000000; sendfile on;
   client_body_temp_path /tmp/nginx; proxy_temp_path /tmp/nginx; fastcgi_temp_path /tmp/nginx;
   uwsgi_temp_path /tmp/nginx; scgi_temp_path /tmp/nginx;
-  server {{
-    listen {port};
-    location / {{ return 200 "A small page.\\n"; }}
-    location /robots.txt {{ return 404; }}
-    location /files/ {{ alias {directory}/; }}
+  {site}
+}}
+"""
+SERVER = """
+server {{
+  listen {port};
+  location / {{ return 200 "A small page.\\n"; }}
+  location /robots.txt {{ return 404; }}
+  location /files/ {{ alias {directory}/; }}
+}}
+"""
+PROXY = """
+upstream far {{ server {address}:{port}; keepalive 256; keepalive_requests 100000000; }}
+server {{
+  listen {port};
+  location / {{
+    proxy_pass http://far; proxy_http_version 1.1; proxy_set_header Connection "";
+    proxy_buffering off; proxy_buffer_size 64k; proxy_buffers 8 64k;
   }}
 }}
 """
 
 
-def start(lab, host):
+def start(lab, host, proxy_for=None):
     """Returns once it listens. It ends with the lab."""
-    path = os.path.join(lab.directory, "nginx.conf")
+    site = PROXY.format(port=PORT, address=proxy_for) if proxy_for else SERVER.format(port=PORT, directory=lab.directory)
+    path = os.path.join(lab.directory, f"nginx-{host}.conf")
     with open(path, "w", encoding="utf-8") as file:
-        file.write(CONFIG.format(port=PORT, directory=lab.directory))
+        file.write(CONFIG.format(site=site))
     lab.on(host, "/usr/sbin/nginx", "-e", "/dev/null", "-c", path)
