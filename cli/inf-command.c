@@ -173,7 +173,7 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
 }
 
 static int
-report (const GError *error)
+report_error (const GError *error)
 {
   g_autoptr (GError) plain = g_error_copy (error);
   InfExit status = inf_exit_from_error (error);
@@ -246,7 +246,7 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);
   if (error)
-    status = report (error);
+    status = report_error (error);
   if (error && command->gives_program_status)
     status = (int)inf_exit_beside_program ((InfExit)status);
   return close_output (status);

@@ -12,7 +12,7 @@
 #define ID_LENGTH 10
 
 static void
-add (GPtrArray *candidates, const char *prefix, const char *word)
+add_candidate (GPtrArray *candidates, const char *prefix, const char *word)
 {
   if (g_str_has_prefix (word, prefix)
       && !g_ptr_array_find_with_equal_func (candidates, word, g_str_equal, NULL))
@@ -26,7 +26,7 @@ add_foreign (GPtrArray *candidates, const char *prefix, const char *word)
   gsize length = strspn (word, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-");
 
   if (length && !word[length] && word[0] != '-')
-    add (candidates, prefix, word);
+    add_candidate (candidates, prefix, word);
 }
 
 static void
@@ -41,7 +41,7 @@ add_commands (GPtrArray *candidates, char **before, guint n_before, const char *
       for (guint i = 0; is_match && i < n_before; i++)
         is_match = g_str_equal (words[i], before[i]);
       if (is_match)
-        add (candidates, prefix, words[n_before]);
+        add_candidate (candidates, prefix, words[n_before]);
     }
 }
 
@@ -71,7 +71,7 @@ add_options (GPtrArray *candidates, const InfCommand *command, const char *prefi
   g_auto (GStrv) options = inf_completion_get_options (command);
 
   for (guint i = 0; options[i]; i++)
-    add (candidates, prefix, options[i]);
+    add_candidate (candidates, prefix, options[i]);
 }
 
 static void
@@ -100,7 +100,7 @@ add_rows (GPtrArray *candidates, const char *prefix, GVariant *rows)
 /* Returns: (transfer full) (nullable): what infinityd has of that kind; it is not started for this
  */
 static GVariant *
-ask (InfWords words)
+ask_node_for_words (InfWords words)
 {
   g_autoptr (InfClient) client = inf_client_connect_running (NULL);
   InfDBusNode1 *node = NULL;
@@ -143,13 +143,13 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
       break;
     case INF_WORDS_SHELLS:
       for (guint i = 0; i < G_N_ELEMENTS (shells); i++)
-        add (candidates, prefix, shells[i]);
+        add_candidate (candidates, prefix, shells[i]);
       break;
     case INF_WORDS_COMMANDS:
       add_commands (candidates, arguments, n_arguments, prefix);
       break;
     default:
-      rows = ask (command->words);
+      rows = ask_node_for_words (command->words);
       if (rows)
         add_rows (candidates, prefix, rows);
       break;
@@ -178,7 +178,7 @@ add_values (GPtrArray *candidates, const GOptionEntry *option, const char *prefi
     return;
   values = g_strsplit (option->arg_description, "|", -1);
   for (guint i = 0; values[i]; i++)
-    add (candidates, prefix, values[i]);
+    add_candidate (candidates, prefix, values[i]);
 }
 
 static void

@@ -147,7 +147,7 @@ inf_progress_render_line (GVariant *job)
 }
 
 static void
-draw (InfProgress *progress)
+draw_bar (InfProgress *progress)
 {
   gsize width = inf_terminal_get_width (STDERR_FILENO);
   g_autofree char *bar
@@ -200,7 +200,7 @@ void
 inf_progress_show (InfProgress *progress)
 {
   if (progress->is_terminal && progress->job)
-    draw (progress);
+    draw_bar (progress);
 }
 
 /**

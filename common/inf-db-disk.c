@@ -90,7 +90,7 @@ change_free (Change *change)
 /* The thread */
 
 static int
-apply (const Change *change)
+apply_change (const Change *change)
 {
   sqlite3_file *written = change->file->written;
 
@@ -122,7 +122,7 @@ make_change (Change *change)
     {
       disk.is_at_work = TRUE;
       g_mutex_unlock (&disk.lock);
-      int code = apply (change);
+      int code = apply_change (change);
       g_mutex_lock (&disk.lock);
       disk.is_at_work = FALSE;
       if (code != SQLITE_OK && !disk.failure)
@@ -159,7 +159,7 @@ deliver (gpointer user_data)
 }
 
 static void
-answer (Change *report)
+answer_report (Change *report)
 {
   report->is_saved = !disk.is_broken;
   report->is_reported = TRUE;
@@ -185,7 +185,7 @@ sync_and_answer (GPtrArray *reports)
       make_change (sync);
     }
   for (guint i = 0; i < reports->len; i++)
-    answer (reports->pdata[i]);
+    answer_report (reports->pdata[i]);
   g_ptr_array_set_size (reports, 0);
   g_cond_broadcast (&disk.has_progress);
 }

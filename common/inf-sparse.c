@@ -58,7 +58,7 @@ inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 }
 
 static gboolean
-fail (GError **error, const char *what)
+fail_with_errno (GError **error, const char *what)
 {
   int saved = errno;
 
@@ -77,7 +77,7 @@ write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **er
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return fail (error, "write");
+        return fail_with_errno (error, "write");
       data += n;
       offset += (guint64)n;
       n_bytes -= (gsize)n;
@@ -132,7 +132,7 @@ copy_data (int from_fd, int to_fd, guint64 offset, guint64 end, guint8 *buffer, 
     n = pread (from_fd, buffer, n_bytes, (off_t)offset);
   while (n < 0 && errno == EINTR);
   if (n < 0)
-    fail (error, "read");
+    fail_with_errno (error, "read");
   else if (hash)
     inf_sha256_update (hash, buffer, (gsize)n);
   return n > 0 && to_fd >= 0 && !write_at (to_fd, buffer, (gsize)n, offset, error) ? -1 : n;
@@ -193,7 +193,7 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
         offset += (guint64)n;
       }
   if (to_fd >= 0 && ftruncate (to_fd, (off_t)offset) != 0)
-    return fail (error, "write");
+    return fail_with_errno (error, "write");
   if (ret_size_bytes)
     *ret_size_bytes = offset;
   return TRUE;

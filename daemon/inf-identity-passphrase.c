@@ -124,7 +124,7 @@ start_work (InfIdentity *self, GTask *task, Work *work)
 }
 
 static void
-answer (GTask *task, gboolean is_done, GError *error)
+return_outcome (GTask *task, gboolean is_done, GError *error)
 {
   if (is_done)
     g_task_return_boolean (task, TRUE);
@@ -141,7 +141,7 @@ adopt_and_open (InfIdentity *self, GTask *task, Work *work, InfIdentityFile *fil
 
   if (is_adopted)
     inf_identity_emit_opened (self);
-  answer (task, is_adopted, error);
+  return_outcome (task, is_adopted, error);
 }
 
 static void
@@ -181,7 +181,7 @@ inf_identity_register_async (InfIdentity *identity, const char *name, const char
     {
       InfIdentityFile *file = inf_identity_file_new_plain (keypair, name);
       gboolean is_adopted = inf_identity_adopt (identity, file, keypair, &error);
-      answer (task, is_adopted, error);
+      return_outcome (task, is_adopted, error);
       return;
     }
   Work *work = g_new0 (Work, 1);
@@ -203,7 +203,7 @@ open_with (InfIdentity *self, GTask *task, InfKeypair *keypair)
       inf_identity_open (self, keypair);
       inf_identity_emit_opened (self);
     }
-  answer (task, is_ours, error);
+  return_outcome (task, is_ours, error);
 }
 
 static void
@@ -288,7 +288,7 @@ changed (InfIdentity *self, GTask *task, Work *work)
                        : inf_identity_file_new_plain (work->keypair, inf_identity_get_name (self));
       is_done = inf_identity_adopt (self, file, self->keypair, &error);
     }
-  answer (task, is_done, error);
+  return_outcome (task, is_done, error);
 }
 
 /**

@@ -50,7 +50,7 @@ emit_changed (InfHostModel *self)
 }
 
 static void
-report (InfHostModel *self, GError *error)
+report_error (InfHostModel *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
@@ -67,7 +67,7 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) answer = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
 
   if (!answer)
-    report (self, error);
+    report_error (self, error);
   /* a control that was moved goes back to what holds */
   emit_changed (self);
 }

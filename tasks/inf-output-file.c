@@ -15,7 +15,7 @@
 static InfOutputFile *volatile open_files[MAX_OPEN];
 
 static bool
-fail (const InfOutputFile *file, const char *what, InfTaskError *error)
+fail_with_errno (const InfOutputFile *file, const char *what, InfTaskError *error)
 {
   return inf_task_error_set (error, INF_TASK_IO, "can't %s %.380s: %s", what, file->path,
                              strerror (errno));
@@ -85,7 +85,7 @@ inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error
     return inf_task_error_set (error, INF_TASK_IO, "the output's name is too long");
   if (open_nameless (file, directory) || open_hidden (file))
     return true;
-  return fail (file, "create", error);
+  return fail_with_errno (file, "create", error);
 }
 
 /* Appends; sets %INF_TASK_IO where the disk is full. */
@@ -100,7 +100,7 @@ inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return fail (file, "write", error);
+        return fail_with_errno (file, "write", error);
       data += n;
       size_bytes -= (size_t)n;
     }
@@ -157,7 +157,7 @@ give_name (InfOutputFile *file)
 bool
 inf_output_file_commit (InfOutputFile *file, InfTaskError *error)
 {
-  bool is_named = give_name (file) || fail (file, "write", error);
+  bool is_named = give_name (file) || fail_with_errno (file, "write", error);
 
   inf_output_file_discard (file);
   return is_named;

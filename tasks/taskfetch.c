@@ -191,7 +191,7 @@ summarize (const InfTask *task, const InfFetcher *fetcher, const char *path)
 }
 
 static void
-run (const InfTask *task, const InfFetchOptions *options, InfTaskError *error)
+fetch_and_report (const InfTask *task, const InfFetchOptions *options, InfTaskError *error)
 {
   InfFetchList list = { .urls = NULL };
   InfFetchOutput output = { .fd = -1 };
@@ -242,7 +242,7 @@ main (int argc, char **argv)
     {
       inf_task_start (&task, "taskfetch", &argc, &argv);
       if (error.status == INF_TASK_OK)
-        run (&task, &options, &error);
+        fetch_and_report (&task, &options, &error);
       status = inf_task_finish (&task, &error);
     }
   inf_fetch_options_clear (&options);

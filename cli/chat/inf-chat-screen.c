@@ -29,7 +29,7 @@ struct _InfChatScreen
 };
 
 static void
-draw (InfChatScreen *screen)
+draw_input_line (InfChatScreen *screen)
 {
   gsize width = inf_terminal_get_width (STDOUT_FILENO);
   g_autofree char *safe = inf_text_make_safe (screen->status);
@@ -75,7 +75,7 @@ on_input (int fd, GIOCondition condition, gpointer user_data)
   if (is_changed && *inf_line_editor_get_text (screen->editor))
     screen->func ("", screen->user_data);
   if (is_changed)
-    draw (screen);
+    draw_input_line (screen);
   return G_SOURCE_CONTINUE;
 }
 
@@ -104,7 +104,7 @@ inf_chat_screen_new (InfChatScreenFunc func, gpointer user_data)
   tcsetattr (STDIN_FILENO, TCSADRAIN, &raw);
   fputs (PASTE_ON, stdout);
   screen->source = g_unix_fd_add (STDIN_FILENO, G_IO_IN | G_IO_HUP | G_IO_ERR, on_input, screen);
-  draw (screen);
+  draw_input_line (screen);
   return screen;
 }
 
@@ -131,7 +131,7 @@ void
 inf_chat_screen_print (InfChatScreen *screen, const char *text)
 {
   printf (CLEAR "%s\n", text);
-  draw (screen);
+  draw_input_line (screen);
 }
 
 /**
@@ -146,5 +146,5 @@ inf_chat_screen_set_status (InfChatScreen *screen, const char *status)
     return;
   g_free (screen->status);
   screen->status = g_strdup (status);
-  draw (screen);
+  draw_input_line (screen);
 }

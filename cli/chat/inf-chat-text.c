@@ -9,7 +9,7 @@
 #define DAY_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 
 static const char *
-get (GVariant *event, const char *key)
+lookup_text (GVariant *event, const char *key)
 {
   const char *text = "";
 
@@ -52,10 +52,11 @@ text_below (const char *head, const char *text)
 static char *
 order_text (GVariant *event)
 {
-  const char *why = get (event, "text");
+  const char *why = lookup_text (event, "text");
 
-  return g_strdup_printf ("· %s %s %s%s%s", get (event, "name"), get (event, "event"),
-                          get (event, "whom"), *why ? ": " : "", why);
+  return g_strdup_printf ("· %s %s %s%s%s", lookup_text (event, "name"),
+                          lookup_text (event, "event"), lookup_text (event, "whom"),
+                          *why ? ": " : "", why);
 }
 
 static char *
@@ -64,8 +65,9 @@ entered_text (GVariant *event)
   gboolean is_muted = FALSE;
 
   g_variant_lookup (event, "muted", "b", &is_muted);
-  return g_strdup_printf ("· you are in “%s”, which %s serves (by %s)%s", get (event, "room"),
-                          get (event, "server"), get (event, "way"),
+  return g_strdup_printf ("· you are in “%s”, which %s serves (by %s)%s",
+                          lookup_text (event, "room"), lookup_text (event, "server"),
+                          lookup_text (event, "way"),
                           is_muted ? "; its founder has muted you" : "");
 }
 
@@ -79,13 +81,13 @@ news_text (GVariant *event, const char *kind)
   if (g_str_equal (kind, "entered"))
     return entered_text (event);
   if (g_str_equal (kind, "here"))
-    return is_own ? NULL : g_strdup_printf ("· %s is here", get (event, "name"));
+    return is_own ? NULL : g_strdup_printf ("· %s is here", lookup_text (event, "name"));
   if (g_str_equal (kind, "gone"))
-    return g_strdup_printf ("· %s left", get (event, "name"));
+    return g_strdup_printf ("· %s left", lookup_text (event, "name"));
   if (g_str_equal (kind, "refused"))
-    return g_strdup_printf ("· not sent: %s", get (event, "why"));
+    return g_strdup_printf ("· not sent: %s", lookup_text (event, "why"));
   if (g_str_equal (kind, "lost") || g_str_equal (kind, "closed"))
-    return g_strdup_printf ("· %s", get (event, "text"));
+    return g_strdup_printf ("· %s", lookup_text (event, "text"));
   if (g_str_equal (kind, "typing") || g_str_equal (kind, "reached") || g_str_equal (kind, "way"))
     return NULL;
   return order_text (event);
@@ -102,20 +104,20 @@ news_text (GVariant *event, const char *kind)
 char *
 inf_chat_text_of_event (GVariant *event, gint64 now_unix_us)
 {
-  const char *kind = get (event, "event");
+  const char *kind = lookup_text (event, "event");
   g_autofree char *time = time_text (event, now_unix_us);
   g_autofree char *head = NULL;
   gboolean is_own = FALSE;
 
   g_variant_lookup (event, "own", "b", &is_own);
   if (g_str_equal (kind, "said"))
-    head = g_strdup_printf ("%s %s:", time, get (event, "name"));
+    head = g_strdup_printf ("%s %s:", time, lookup_text (event, "name"));
   else if (g_str_equal (kind, "told") && is_own)
-    head = g_strdup_printf ("%s you → %s:", time, get (event, "whom"));
+    head = g_strdup_printf ("%s you → %s:", time, lookup_text (event, "whom"));
   else if (g_str_equal (kind, "told"))
-    head = g_strdup_printf ("%s %s → you:", time, get (event, "name"));
+    head = g_strdup_printf ("%s %s → you:", time, lookup_text (event, "name"));
   if (head)
-    return text_below (head, get (event, "text"));
+    return text_below (head, lookup_text (event, "text"));
   g_autofree char *news = news_text (event, kind);
   return news ? inf_text_make_safe (news) : NULL;
 }

@@ -43,7 +43,7 @@ typedef struct
 } Subcommand;
 
 static int
-fail (const GError *error)
+report_failure (const GError *error)
 {
   g_printerr ("infinity lab: %s\n", error->message);
   if (error->domain != INF_ERROR)
@@ -78,7 +78,7 @@ run_start (const Options *options)
 
   lab = inf_lab_start (&config, &error);
   if (!lab)
-    return fail (error);
+    return report_failure (error);
   for (guint i = 1; i <= inf_lab_get_n_hosts (lab); i++)
     {
       const char *host = inf_lab_get_host_name (lab, i);
@@ -111,7 +111,7 @@ run_list (const Options *options)
   g_autoptr (JsonBuilder) builder = json_builder_new ();
 
   if (!names)
-    return fail (error);
+    return report_failure (error);
   json_builder_begin_array (builder);
   for (guint i = 0; names[i]; i++)
     {
@@ -176,7 +176,7 @@ run_status (const Options *options)
   g_autoptr (JsonBuilder) builder = json_builder_new ();
 
   if (!hosts)
-    return fail (error);
+    return report_failure (error);
   json_builder_begin_array (builder);
   if (!options->json)
     g_print ("%-10s %-13s %-6s %7s %9s %9s  %s\n", "HOST", "ADDRESS", "STATE", "LOSS %", "MBIT/S",
@@ -216,10 +216,10 @@ run_exec (const Options *options)
       return EXIT_USAGE;
     }
   if (!lab)
-    return fail (error);
+    return report_failure (error);
   if (inf_lab_attach (lab, options->words[0], (const char *const *)argv, &status, &error))
     return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
-  fail (error);
+  report_failure (error);
   if (inf_error_is_unreachable (error))
     return EXIT_UNREACHABLE;
   return inf_error_is_not_found (error) ? EXIT_NO_PROGRAM : EXIT_FAILED;
@@ -241,10 +241,10 @@ run_on_host (const Options *options)
   g_autoptr (InfLab) lab = open_lab (options, &error);
 
   if (!lab)
-    return fail (error);
+    return report_failure (error);
   for (guint i = 0; i < G_N_ELEMENTS (verbs); i++)
     if (strcmp (verbs[i].verb, options->verb) == 0)
-      return verbs[i].run (lab, options->words[0], &error) ? EXIT_OK : fail (error);
+      return verbs[i].run (lab, options->words[0], &error) ? EXIT_OK : report_failure (error);
   g_return_val_if_reached (EXIT_FAILED);
 }
 
@@ -257,11 +257,11 @@ run_on_pair (const Options *options)
   gboolean done;
 
   if (!lab)
-    return fail (error);
+    return report_failure (error);
   done = strcmp (options->verb, "block") == 0
              ? inf_lab_block (lab, options->words[0], options->words[1], &error)
              : inf_lab_unblock (lab, options->words[0], options->words[1], &error);
-  return done ? EXIT_OK : fail (error);
+  return done ? EXIT_OK : report_failure (error);
 }
 
 /* loss, rate, delay: one host and a number. */
@@ -284,10 +284,11 @@ run_with_number (const Options *options)
       return EXIT_USAGE;
     }
   if (!lab)
-    return fail (error);
+    return report_failure (error);
   for (guint i = 0; i < G_N_ELEMENTS (verbs); i++)
     if (strcmp (verbs[i].verb, options->verb) == 0)
-      return verbs[i].run (lab, options->words[0], value, &error) ? EXIT_OK : fail (error);
+      return verbs[i].run (lab, options->words[0], value, &error) ? EXIT_OK
+                                                                  : report_failure (error);
   g_return_val_if_reached (EXIT_FAILED);
 }
 
@@ -298,7 +299,7 @@ run_stop (const Options *options)
   g_autoptr (InfLab) lab = open_lab (options, &error);
 
   if (!lab || !inf_lab_stop (lab, &error))
-    return fail (error);
+    return report_failure (error);
   return EXIT_OK;
 }
 

@@ -114,7 +114,7 @@ make_missing_rows (GVariant *result)
 }
 
 static int
-show (InfDBusResults1 *results, const char *name, GError **error)
+show_result (InfDBusResults1 *results, const char *name, GError **error)
 {
   g_autoptr (GVariant) result = NULL, rows = NULL, missing = NULL;
 
@@ -260,7 +260,7 @@ run_results (char **arguments, GError **error)
   if (opt_archive)
     return make_archive (client, results, name, error);
   if (name)
-    return show (results, name, error);
+    return show_result (results, name, error);
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (list_columns, "name", list, "No job has left results yet.", error);

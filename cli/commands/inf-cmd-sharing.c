@@ -101,7 +101,7 @@ run_requests (char **arguments, GError **error)
 }
 
 static int
-answer (const char *id, const char *word, GError **error)
+answer_request (const char *id, const char *word, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusHost1 *host = open_host (&client, error);
@@ -114,13 +114,13 @@ answer (const char *id, const char *word, GError **error)
 static int
 run_accept (char **arguments, GError **error)
 {
-  return answer (arguments[0], opt_always ? "always" : "accept", error);
+  return answer_request (arguments[0], opt_always ? "always" : "accept", error);
 }
 
 static int
 run_decline (char **arguments, GError **error)
 {
-  return answer (arguments[0], "decline", error);
+  return answer_request (arguments[0], "decline", error);
 }
 
 static const InfColumn past_columns[] = {

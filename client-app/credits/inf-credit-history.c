@@ -161,7 +161,7 @@ take_head (InfCreditHistory *self, GVariant *history)
 }
 
 static void
-report (InfCreditHistory *self, GError *error)
+report_error (InfCreditHistory *self, GError *error)
 {
   g_dbus_error_strip_remote_error (error);
   g_free (self->problem);
@@ -180,7 +180,7 @@ on_head (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   self->is_loading_head = FALSE;
   if (error)
-    report (self, error);
+    report_error (self, error);
   else
     {
       take_head (self, history);

@@ -11,7 +11,7 @@
 /* What is done with files, apart from showing them. */
 
 static void
-report (InfClientFiles *self, GError *error)
+report_error (InfClientFiles *self, GError *error)
 {
   g_dbus_error_strip_remote_error (error);
   inf_client_files_say (self, error->message);
@@ -95,7 +95,7 @@ on_fetch_begun (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_files1_call_fetch_finish (INF_DBUS_FILES1 (source), NULL, result, &error))
-    report (self, error);
+    report_error (self, error);
 }
 
 static void
@@ -159,7 +159,7 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_files1_call_cancel_transfer_finish (INF_DBUS_FILES1 (source), result, &error))
-    report (self, error);
+    report_error (self, error);
 }
 
 static void
@@ -183,7 +183,7 @@ on_accepted (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_files1_call_accept_finish (INF_DBUS_FILES1 (source), result, &error))
-    report (self, error);
+    report_error (self, error);
 }
 
 static void
@@ -287,7 +287,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   /* FileRemoved takes it out of the list; what could not be removed is seen again */
   if (!inf_dbus_files1_call_remove_finish (INF_DBUS_FILES1 (source), result, &error))
-    report (removal->self, error);
+    report_error (removal->self, error);
   inf_client_files_unhide (removal->self, removal->sha256);
   removal_free (removal);
 }

@@ -301,15 +301,15 @@ describe_time_limit (GVariant *cause)
   return g_strdup_printf (_ ("It was stopped at its time limit of %s."), limit);
 }
 
-static char *describe (GVariant *cause, guint depth);
+static char *describe_cause (GVariant *cause, guint depth);
 
 static char *
 describe_both (GVariant *cause, guint depth)
 {
   g_autoptr (GVariant) first = g_variant_lookup_value (cause, "first", G_VARIANT_TYPE_VARDICT);
   g_autoptr (GVariant) then = g_variant_lookup_value (cause, "then", G_VARIANT_TYPE_VARDICT);
-  g_autofree char *first_words = first ? describe (first, depth + 1) : NULL;
-  g_autofree char *then_words = then ? describe (then, depth + 1) : NULL;
+  g_autofree char *first_words = first ? describe_cause (first, depth + 1) : NULL;
+  g_autofree char *then_words = then ? describe_cause (then, depth + 1) : NULL;
 
   if (!first_words || !then_words)
     return NULL;
@@ -343,7 +343,7 @@ describe_alone (GVariant *cause, const char *code, guint depth)
 }
 
 static char *
-describe (GVariant *cause, guint depth)
+describe_cause (GVariant *cause, guint depth)
 {
   g_autofree char *words
       = depth < MAX_DEPTH ? describe_alone (cause, get_text (cause, "code"), depth) : NULL;
@@ -365,5 +365,5 @@ describe (GVariant *cause, guint depth)
 char *
 inf_cause_words (GVariant *cause)
 {
-  return cause ? describe (cause, 0) : NULL;
+  return cause ? describe_cause (cause, 0) : NULL;
 }

@@ -70,7 +70,7 @@ get_jobs (Request *request)
 
 /* Returns: whether @error is NULL; who used it is told otherwise */
 static gboolean
-check (Request *request, GError *error)
+report_outcome (Request *request, GError *error)
 {
   if (error)
     inf_client_model_report (request->model, error);
@@ -122,8 +122,8 @@ on_dialog_gone (gpointer data, GClosure *closure)
 /* Asks whether to do with the job what @answer stands for.
  * @keep, @act: what the buttons say */
 static void
-ask (GtkWidget *origin, InfClientModel *model, InfJobItem *item, const char *heading,
-     const char *body, const char *keep, const char *answer, const char *act)
+ask_to_confirm (GtkWidget *origin, InfClientModel *model, InfJobItem *item, const char *heading,
+                const char *body, const char *keep, const char *answer, const char *act)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (origin));
   GtkWidget *dialog = inf_question_new (window, heading, body);
@@ -152,10 +152,11 @@ inf_job_actions_cancel (GtkWidget *origin, InfClientModel *model, InfJobItem *it
   g_autofree char *heading
       = g_strdup_printf (_ ("Cancel “%s”?"), inf_job_item_get_facts (item)->name);
 
-  ask (origin, model, item, heading,
-       _ ("It is stopped on all hosts. What it has cost so far stays paid, and what it has written "
-          "so far is kept."),
-       _ ("_Keep Running"), "cancel-job", _ ("_Cancel Job"));
+  ask_to_confirm (
+      origin, model, item, heading,
+      _ ("It is stopped on all hosts. What it has cost so far stays paid, and what it has written "
+         "so far is kept."),
+      _ ("_Keep Running"), "cancel-job", _ ("_Cancel Job"));
 }
 
 /**
@@ -172,8 +173,9 @@ inf_job_actions_remove (GtkWidget *origin, InfClientModel *model, InfJobItem *it
   g_autofree char *heading
       = g_strdup_printf (_ ("Remove “%s”?"), inf_job_item_get_facts (item)->name);
 
-  ask (origin, model, item, heading, _ ("The job and its log are forgotten. Its results stay."),
-       _ ("_Keep"), "remove-job", _ ("_Remove"));
+  ask_to_confirm (origin, model, item, heading,
+                  _ ("The job and its log are forgotten. Its results stay."), _ ("_Keep"),
+                  "remove-job", _ ("_Remove"));
 }
 
 static void
@@ -207,7 +209,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree char *id = NULL;
 
   inf_dbus_jobs1_call_submit_finish (INF_DBUS_JOBS1 (source), &id, result, &error);
-  if (check (request, error) && origin)
+  if (report_outcome (request, error) && origin)
     gtk_widget_activate_action (origin, "win.show-job", "s", id);
 }
 
@@ -219,7 +221,7 @@ on_spec_to_submit (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
-  if (check (request, error))
+  if (report_outcome (request, error))
     {
       GCancellable *cancellable = inf_client_model_get_cancellable (request->model);
 
@@ -237,7 +239,7 @@ on_spec_to_change (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
-  if (check (request, error) && origin)
+  if (report_outcome (request, error) && origin)
     gtk_widget_activate_action_variant (origin, "win.submit-again", spec);
 }
 

@@ -151,7 +151,7 @@ load_page (InfJobList *self)
 }
 
 static void
-stop (InfJobList *self)
+stop_listing (InfJobList *self)
 {
   if (self->cancellable)
     g_cancellable_cancel (self->cancellable);
@@ -200,7 +200,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP && jobs;
 
   if (self->jobs && !is_up)
-    stop (self);
+    stop_listing (self);
   if (self->jobs || !is_up)
     return;
   self->jobs = g_object_ref (jobs);
@@ -216,7 +216,7 @@ inf_job_list_dispose (GObject *object)
 {
   InfJobList *self = INF_JOB_LIST (object);
 
-  stop (self);
+  stop_listing (self);
   if (self->service)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_clear_object (&self->service);

@@ -141,7 +141,7 @@ stop_checking (InfResultPage *self)
 
 /* Hashing may take longer than any call does. */
 static void
-check (InfResultPage *self)
+verify_result (InfResultPage *self)
 {
   InfDBusResults1 *results = inf_service_get_results (self->service);
 
@@ -269,7 +269,7 @@ do_open_folder (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 do_check (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  check (user_data);
+  verify_result (user_data);
 }
 
 static void
@@ -471,6 +471,6 @@ inf_result_page_show (InfResultPage *self, InfResultItem *item)
   on_selected (selection, NULL, self);
   show_result (self);
   if (self->checked != item)
-    check (self);
+    verify_result (self);
   gtk_widget_grab_focus (GTK_WIDGET (self->outputs));
 }

@@ -16,7 +16,7 @@ typedef struct
 } Peers;
 
 static GVariant *
-describe (const InfPeerId *id, gpointer user_data)
+describe_peer (const InfPeerId *id, gpointer user_data)
 {
   Peers *peers = user_data;
   InfGossip *gossip = inf_node_get_gossip (peers->node);
@@ -133,7 +133,7 @@ inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
 
   peers->node = node;
   peers->subscribers = inf_bus_subscribers_new (NULL, NULL);
-  peers->news = inf_peer_news_new (describe, emit_peer_news, peers);
+  peers->news = inf_peer_news_new (describe_peer, emit_peer_news, peers);
   g_object_set_data_full (G_OBJECT (skeleton), "peers", peers, peers_free);
   g_signal_connect (skeleton, "handle-subscribe-peers", G_CALLBACK (handle_subscribe), peers);
   g_signal_connect (skeleton, "handle-unsubscribe-peers", G_CALLBACK (handle_unsubscribe), peers);

@@ -40,7 +40,7 @@ typedef struct
   GPtrArray *checks; /* GTask: who wants to know how it is now */
 } Guest;
 
-static void ask (Guest *guest);
+static void ask_for_health (Guest *guest);
 
 static void
 guest_clear (Guest *guest)
@@ -104,7 +104,7 @@ on_due (gpointer user_data)
   Guest *guest = user_data;
 
   guest->timer = 0;
-  ask (guest);
+  ask_for_health (guest);
   return G_SOURCE_REMOVE;
 }
 
@@ -163,7 +163,7 @@ on_patience_ended (gpointer user_data)
 }
 
 static void
-ask (Guest *guest)
+ask_for_health (Guest *guest)
 {
   g_autofree char *uri = g_strdup_printf ("http://%s/api/node/health", guest->address);
   g_autoptr (SoupMessage) message = soup_message_new (SOUP_METHOD_GET, uri);
@@ -269,7 +269,7 @@ is_free (InfGuests *guests, const char *name, const char *address, GError **erro
 }
 
 static Guest *
-add (InfGuests *guests, const char *name, const char *address)
+add_guest (InfGuests *guests, const char *name, const char *address)
 {
   Guest *guest = g_rc_box_new0 (Guest);
 
@@ -304,7 +304,7 @@ inf_guests_register (InfGuests *guests, const char *name, const char *address, G
       guest = NULL;
     }
   if (!guest)
-    guest = add (guests, name, address);
+    guest = add_guest (guests, name, address);
   g_clear_pointer (&guest->resources, g_ptr_array_unref);
   guest->resources = g_ptr_array_ref (resources);
   if (share (guest, error))
@@ -314,7 +314,7 @@ inf_guests_register (InfGuests *guests, const char *name, const char *address, G
 }
 
 static GVariant *
-describe (const Guest *guest)
+describe_guest (const Guest *guest)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
 
@@ -335,7 +335,7 @@ inf_guests_add_to_list (InfGuests *guests, GVariantBuilder *list)
 
   g_hash_table_iter_init (&iter, guests->by_name);
   while (g_hash_table_iter_next (&iter, NULL, &guest))
-    g_variant_builder_add_value (list, describe (guest));
+    g_variant_builder_add_value (list, describe_guest (guest));
 }
 
 /**
@@ -368,7 +368,7 @@ inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCallback
       if (guest->cancellable)
         continue; /* under way */
       g_clear_handle_id (&guest->timer, g_source_remove);
-      ask (guest);
+      ask_for_health (guest);
     }
   if (asked->len == 0)
     g_task_return_boolean (task, TRUE);

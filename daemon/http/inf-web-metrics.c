@@ -13,7 +13,7 @@
 /* The text format of Prometheus, 0.0.4: base units, counters end in _total. */
 
 static void
-add (GString *out, const char *name, const char *type, const char *help, double value)
+add_metric (GString *out, const char *name, const char *type, const char *help, double value)
 {
   char text[G_ASCII_DTOSTR_BUF_SIZE];
 
@@ -63,13 +63,13 @@ add_peers (GString *out, InfNode *node)
       slots += info->slots_total;
       free_slots += info->slots_free;
     }
-  add (out, "infinity_connected", "gauge", "Whether this node takes part in its grid.",
-       gossip != NULL);
-  add (out, "infinity_peers_alive", "gauge", "Other members that are alive.",
-       inf_view_count_peers (node));
-  add (out, "infinity_peer_slots", "gauge", "Slots that others lend.", slots);
-  add (out, "infinity_peer_slots_free", "gauge", "Slots that others lend and nobody uses.",
-       free_slots);
+  add_metric (out, "infinity_connected", "gauge", "Whether this node takes part in its grid.",
+              gossip != NULL);
+  add_metric (out, "infinity_peers_alive", "gauge", "Other members that are alive.",
+              inf_view_count_peers (node));
+  add_metric (out, "infinity_peer_slots", "gauge", "Slots that others lend.", slots);
+  add_metric (out, "infinity_peer_slots_free", "gauge", "Slots that others lend and nobody uses.",
+              free_slots);
 }
 
 static void
@@ -88,9 +88,9 @@ add_jobs (GString *out, InfNode *node)
       g_autoptr (InfJobRows) rows = inf_job_queue_select (jobs, name, 0, 0, &n_jobs, NULL);
       g_string_append_printf (out, "infinity_jobs{state=\"%s\"} %u\n", name, n_jobs);
     }
-  add (out, "infinity_leases", "gauge", "Jobs of others on this machine.", leases->len);
-  add (out, "infinity_slots_used", "gauge", "Slots of this machine that jobs of others use.",
-       host ? inf_lender_get_slots_used (host) : 0);
+  add_metric (out, "infinity_leases", "gauge", "Jobs of others on this machine.", leases->len);
+  add_metric (out, "infinity_slots_used", "gauge", "Slots of this machine that jobs of others use.",
+              host ? inf_lender_get_slots_used (host) : 0);
 }
 
 static void
@@ -100,14 +100,14 @@ add_credits (GString *out, InfNode *node)
 
   if (!ledger)
     return;
-  add (out, "infinity_credits", "gauge", "Credits that this node can spend.",
-       (double)inf_ledger_get_balance (ledger) / CREDIT);
-  add (out, "infinity_credits_escrowed", "gauge", "Credits set aside for jobs.",
-       (double)inf_ledger_get_escrowed (ledger) / CREDIT);
-  add (out, "infinity_credits_earned_total", "counter", "Credits earned.",
-       (double)inf_ledger_get_earned (ledger) / CREDIT);
-  add (out, "infinity_credits_paid_total", "counter", "Credits paid.",
-       (double)inf_ledger_get_paid (ledger) / CREDIT);
+  add_metric (out, "infinity_credits", "gauge", "Credits that this node can spend.",
+              (double)inf_ledger_get_balance (ledger) / CREDIT);
+  add_metric (out, "infinity_credits_escrowed", "gauge", "Credits set aside for jobs.",
+              (double)inf_ledger_get_escrowed (ledger) / CREDIT);
+  add_metric (out, "infinity_credits_earned_total", "counter", "Credits earned.",
+              (double)inf_ledger_get_earned (ledger) / CREDIT);
+  add_metric (out, "infinity_credits_paid_total", "counter", "Credits paid.",
+              (double)inf_ledger_get_paid (ledger) / CREDIT);
 }
 
 static void
@@ -118,8 +118,8 @@ add_files (GString *out, InfNode *node)
 
   for (guint i = 0; i < files->len; i++)
     size_bytes += (double)((InfKeptFile *)files->pdata[i])->size_bytes;
-  add (out, "infinity_files", "gauge", "Files that this node shares.", files->len);
-  add (out, "infinity_files_bytes", "gauge", "Their length altogether.", size_bytes);
+  add_metric (out, "infinity_files", "gauge", "Files that this node shares.", files->len);
+  add_metric (out, "infinity_files_bytes", "gauge", "Their length altogether.", size_bytes);
 }
 
 static double
@@ -139,11 +139,12 @@ add_process (GString *out)
   struct rusage usage;
 
   getrusage (RUSAGE_SELF, &usage);
-  add (out, "process_cpu_seconds_total", "counter", "Processor time that infinityd has taken.",
-       (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
-           + (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / G_USEC_PER_SEC);
-  add (out, "process_resident_memory_bytes", "gauge", "Memory that infinityd has.",
-       read_resident_bytes ());
+  add_metric (out, "process_cpu_seconds_total", "counter",
+              "Processor time that infinityd has taken.",
+              (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
+                  + (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / G_USEC_PER_SEC);
+  add_metric (out, "process_resident_memory_bytes", "gauge", "Memory that infinityd has.",
+              read_resident_bytes ());
 }
 
 /**

@@ -9,7 +9,7 @@
 #define MAX_IDS 1000
 
 static GVariant *
-describe (const InfKeptFile *file)
+describe_file (const InfKeptFile *file)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *hex = inf_sha256_to_hex (file->id.bytes);
@@ -49,7 +49,7 @@ inf_web_answer_resources (InfHttpCall *call, gpointer web)
   g_autofree char *total = g_strdup_printf ("%u", files->len);
   g_ptr_array_sort (files, compare_newest_first);
   for (guint i = offset; i < files->len && i - offset < limit; i++)
-    g_variant_builder_add_value (&listed, describe (files->pdata[i]));
+    g_variant_builder_add_value (&listed, describe_file (files->pdata[i]));
   inf_http_call_set_header (call, "X-Total-Count", total);
   inf_http_call_answer (call, 200, g_variant_builder_end (&listed));
 }
@@ -90,7 +90,7 @@ inf_web_answer_finding (InfHttpCall *call, gpointer web)
           return;
         }
       if ((file = inf_owner_files_look (owner_files, &id)))
-        g_variant_builder_add_value (&found, describe (file));
+        g_variant_builder_add_value (&found, describe_file (file));
     }
   inf_http_call_answer (call, 200, g_variant_builder_end (&found));
 }
@@ -200,7 +200,7 @@ inf_web_answer_resource (InfHttpCall *call, gpointer web)
   if (file && wants_bytes)
     answer_bytes (call, node, file);
   else if (file)
-    inf_http_call_answer (call, 200, describe (file));
+    inf_http_call_answer (call, 200, describe_file (file));
   else if (registry && !wants_bytes)
     inf_registry_search_async (registry, terms, NULL, on_searched, call);
   else

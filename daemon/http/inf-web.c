@@ -41,7 +41,7 @@ make_address (const char *host, guint16 port, gboolean is_plain)
 }
 
 static gboolean
-start (InfWeb *web, GError **error)
+start_server (InfWeb *web, GError **error)
 {
   const InfSettings *settings = inf_node_get_settings (web->node);
   gboolean is_local = !*settings->web_address;
@@ -94,7 +94,7 @@ inf_web_new (InfNode *node, GError **error)
   web->node = node;
   web->key = g_steal_pointer (&key);
   web->guests = inf_guests_new (node);
-  if (!start (web, &local_error))
+  if (!start_server (web, &local_error))
     g_warning ("no HTTP: %s", local_error->message);
   return web;
 }
@@ -152,9 +152,9 @@ inf_web_listen (InfWeb *web, const char *address, gboolean is_plain, GError **er
   settings.web_is_plain = is_plain;
   if (!inf_node_set_settings (web->node, &settings, error))
     return FALSE;
-  if (start (web, error))
+  if (start_server (web, error))
     return TRUE;
-  if (!inf_node_set_settings (web->node, &before, NULL) || !start (web, NULL))
+  if (!inf_node_set_settings (web->node, &before, NULL) || !start_server (web, NULL))
     g_warning ("no HTTP any more");
   return FALSE;
 }

@@ -112,7 +112,7 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
 }
 
 static void
-hold (InfApproval *self, InfLinkCall *call, guint64 id)
+hold_call (InfApproval *self, InfLinkCall *call, guint64 id)
 {
   Waiting *waiting = g_new0 (Waiting, 1);
 
@@ -191,7 +191,7 @@ on_lease_asked (InfLinkCall *call, const InfLeaseRequest *lease, const char *cli
       refuse (call, "its owner is asked too many questions; try later or other hosts");
       return FALSE;
     default:
-      hold (self, call, request->id);
+      hold_call (self, call, request->id);
       if (is_new && self->funcs.added)
         self->funcs.added (request, self->user_data);
       arm_expiry (self);

@@ -81,7 +81,7 @@ find_open (InfRequestBook *book, const InfRequest *asked)
 }
 
 static InfRequest *
-add (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us)
+add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us)
 {
   InfRequest *request = g_new0 (InfRequest, 1);
 
@@ -117,7 +117,7 @@ inf_request_book_ask (InfRequestBook *book, const InfRequest *asked, gint64 now_
   *ret_is_new = !request;
   if (!request && book->open->len >= INF_REQUEST_MAX_OPEN)
     return INF_REQUEST_TOO_MANY;
-  *ret_request = request ? request : add (book, asked, now_unix_us);
+  *ret_request = request ? request : add_request (book, asked, now_unix_us);
   return INF_REQUEST_OPEN;
 }
 

@@ -163,7 +163,7 @@ take_outputs (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes 
 }
 
 static InfManifest *
-describe (InfJob *job)
+describe_job (InfJob *job)
 {
   InfManifest *manifest = inf_manifest_new ();
   InfJobSpec *spec = inf_job_get_spec (job);
@@ -505,7 +505,7 @@ keep (InfJob *job, GTask *task, gpointer writer)
   Writing *writing = g_new0 (Writing, 1);
   writing->results = inf_results_ref (self->results);
   writing->store = inf_store_ref (self->store);
-  writing->manifest = describe (job);
+  writing->manifest = describe_job (job);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
@@ -532,7 +532,7 @@ keep (InfJob *job, GTask *task, gpointer writer)
 
 /**
  * inf_result_writer_get_keeper:
- * @writer: outcomes
+ * @writer: a writer
  *
  * Returns: it as jobs need it; valid as long as @writer is
  */
@@ -544,7 +544,7 @@ inf_result_writer_get_keeper (InfResultWriter *writer)
 
 /**
  * inf_result_writer_set_table:
- * @writer: outcomes
+ * @writer: a writer
  * @table: (nullable) (transfer none): where the outputs go that jobs put there
  */
 void

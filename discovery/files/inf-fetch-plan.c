@@ -457,7 +457,7 @@ has_room (const InfFetchPlan *plan, const InfPeerId *source)
 /* Asks @source for what waits and was not asked of it before: one large object, or many small ones
  * together, as each request takes a round trip. Returns whether there was anything. */
 static gboolean
-ask (InfFetchPlan *plan, const InfPeerId *source)
+ask_source (InfFetchPlan *plan, const InfPeerId *source)
 {
   g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (item_unref);
   guint max_items
@@ -493,7 +493,8 @@ ask_all (InfFetchPlan *plan)
     {
       Want *want = plan->wants->pdata[w];
       for (guint s = 0; s < want->sources->len; s++)
-        while (has_room (plan, want->sources->pdata[s]) && ask (plan, want->sources->pdata[s]))
+        while (has_room (plan, want->sources->pdata[s])
+               && ask_source (plan, want->sources->pdata[s]))
           ;
     }
 }

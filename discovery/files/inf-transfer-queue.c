@@ -265,7 +265,7 @@ save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 }
 
 static void
-finish (Work *work, const GError *error)
+finish_transfer (Work *work, const GError *error)
 {
   g_clear_pointer (&work->saving, inf_copy_unref);
   if (!error)
@@ -283,7 +283,7 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   g_task_propagate_boolean (G_TASK (result), &error);
-  finish (work, error);
+  finish_transfer (work, error);
   work_release (work);
 }
 
@@ -316,7 +316,7 @@ on_kept (GObject *source, GAsyncResult *result, gpointer user_data)
                               g_get_real_time (), &error))
     g_signal_emit (self, signals[SIGNAL_ARRIVED], 0, &work->told.object);
   if (error || !work->told.to)
-    finish (work, error);
+    finish_transfer (work, error);
   else
     in_thread (work, save_in_thread, on_saved);
   work_release (work);

@@ -92,7 +92,7 @@ wake (Relay *relay)
 static gpointer relay_thread (gpointer data);
 
 static void
-start (Relay *relay)
+start_relay (Relay *relay)
 {
   if (!relay->is_started)
     g_thread_unref (g_thread_new ("infinity-relay", relay_thread, relay));
@@ -110,7 +110,7 @@ end_attach (gpointer data, const InfSplice *splice)
       return;
     }
   end->relay->splices[OPENING] = *splice;
-  start (end->relay);
+  start_relay (end->relay);
 }
 
 static void
@@ -137,7 +137,7 @@ end_close (gpointer data)
   end->relay->is_closing = TRUE;
   g_mutex_unlock (&end->relay->lock);
   wake (end->relay);
-  start (end->relay);
+  start_relay (end->relay);
 }
 
 static guint64
@@ -415,5 +415,5 @@ inf_link_relay_start (const InfSplice *opening, const InfSplice *serving,
   *ret_opening = new_channel (relay, OPENING);
   *ret_serving = new_channel (relay, SERVING);
   if (opening)
-    start (relay);
+    start_relay (relay);
 }

@@ -179,7 +179,7 @@ limit_enrolment (InfLinks *links, InfLinkSession *session)
 }
 
 static void
-emit (InfLinks *links, const char *signal, const InfPeerId *peer_id)
+emit_for_peer (InfLinks *links, const char *signal, const InfPeerId *peer_id)
 {
   InfPeerId id = *peer_id;
 
@@ -199,7 +199,7 @@ on_member_up (InfLinks *links, InfLinkSession *session)
   inf_links_apply_holds (links, &peer->id);
   start_waiting (peer, session);
   if (peer->sessions->len == 1)
-    emit (links, "link-up", inf_link_session_get_peer_id (session));
+    emit_for_peer (links, "link-up", inf_link_session_get_peer_id (session));
 }
 
 static void
@@ -243,7 +243,7 @@ on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
   gboolean is_last = was_up && peer->sessions->len == 0;
   forget_idle_peer (links, peer);
   if (is_last)
-    emit (links, "link-down", &id);
+    emit_for_peer (links, "link-down", &id);
 }
 
 static void

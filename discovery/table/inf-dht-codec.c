@@ -85,7 +85,7 @@ state_from_variant (GVariant *value, InfDhtState *ret, GError **error)
 }
 
 static gboolean
-fail (GError **error)
+fail_as_invalid (GError **error)
 {
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                        "a message of the table that makes no sense");
@@ -124,7 +124,7 @@ inf_dht_request_decode (InfDhtRequest *ret, GBytes *bytes, GError **error)
   request.verb = verb;
   gboolean is_first_page = request.verb == INF_DHT_COPY && !*request.key;
   if (verb >= INF_DHT_N_VERBS || !(is_first_page || inf_dht_key_check (request.key, NULL)))
-    return fail (error);
+    return fail_as_invalid (error);
   if (!state_from_variant (state, &request.state, error))
     return FALSE;
   *ret = request;
@@ -199,7 +199,7 @@ inf_dht_reply_decode (InfDhtReply *ret, GBytes *bytes, GError **error)
                  &reply.clock, &reply.accepted, &flags, &state, &reply.floor, &rows);
   if (verdict >= INF_DHT_N_VERDICTS
       || flags > (FLAG_VOTE | FLAG_LAST | FLAG_WHOLE | FLAG_ROWS | FLAG_LEFTOVER))
-    return fail (error);
+    return fail_as_invalid (error);
   reply.verdict = verdict;
   reply.is_vote = (flags & FLAG_VOTE) != 0;
   reply.is_last = (flags & FLAG_LAST) != 0;

@@ -142,7 +142,7 @@ inf_dht_core_free (InfDhtCore *core)
 }
 
 static void
-finish (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 now_us)
+finish_operation (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 now_us)
 {
   g_autofree char *key = g_strdup (operation->order.key);
   GQueue *queue = g_hash_table_lookup (self->queues, key);
@@ -166,7 +166,7 @@ finish (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 now_
 }
 
 static void
-wait (InfDhtCore *self, Operation *operation, gint64 now_us, gint64 delay_us)
+retry_later (InfDhtCore *self, Operation *operation, gint64 now_us, gint64 delay_us)
 {
   operation->phase = PHASE_WAITING;
   operation->step++;
@@ -190,9 +190,10 @@ fail_round (InfDhtCore *self, Operation *operation, gint64 now_us)
   gboolean may_succeed = operation->n_busy > 0 || operation->tried;
 
   if (now_us >= operation->give_up_us || !may_succeed)
-    finish (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NO_MAJORITY, now_us);
+    finish_operation (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NO_MAJORITY,
+                      now_us);
   else
-    wait (self, operation, now_us, draw_delay_us (self, operation));
+    retry_later (self, operation, now_us, draw_delay_us (self, operation));
 }
 
 static void
@@ -225,17 +226,19 @@ begin_operation (InfDhtCore *self, Operation *operation, gint64 now_us)
   operation->n_owners = inf_dht_owners_of_key (epoch, operation->order.key, operation->owners);
   if (operation->n_owners == 0 || !inf_dht_replica_is_owner (self->replica, shard))
     {
-      finish (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NOT_OWNER, now_us);
+      finish_operation (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NOT_OWNER,
+                        now_us);
       return;
     }
   if (now_us >= operation->give_up_us)
     {
-      finish (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NO_MAJORITY, now_us);
+      finish_operation (self, operation, operation->tried ? INF_DHT_UNCLEAR : INF_DHT_NO_MAJORITY,
+                        now_us);
       return;
     }
   if (!inf_dht_replica_is_ready (self->replica, shard))
     {
-      wait (self, operation, now_us, BUSY_US);
+      retry_later (self, operation, now_us, BUSY_US);
       return;
     }
   begin_step (operation, PHASE_PREPARING);
@@ -280,7 +283,7 @@ keep_state (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 
       = operation->accepted == 0 || operation->n_votes >= operation->n_owners / 2 + 1;
 
   if (is_agreed && !operation->tried && !operation->collects)
-    finish (self, operation, result, now_us);
+    finish_operation (self, operation, result, now_us);
   else
     accept_state (self, operation, result);
 }
@@ -305,7 +308,7 @@ change_state (InfDhtCore *self, Operation *operation)
 
 /* A majority has said what the key has. */
 static void
-decide (InfDhtCore *self, Operation *operation, gint64 now_us)
+decide_on_order (InfDhtCore *self, Operation *operation, gint64 now_us)
 {
   const InfDhtOrder *order = &operation->order;
   const InfDhtState *state = &operation->state;
@@ -315,7 +318,7 @@ decide (InfDhtCore *self, Operation *operation, gint64 now_us)
   if (operation->collects)
     {
       if (state->item || state->version != order->if_version)
-        finish (self, operation, INF_DHT_CONFLICT, now_us);
+        finish_operation (self, operation, INF_DHT_CONFLICT, now_us);
       else
         keep_state (self, operation, INF_DHT_DONE, now_us);
     }
@@ -323,7 +326,7 @@ decide (InfDhtCore *self, Operation *operation, gint64 now_us)
     keep_state (self, operation, INF_DHT_DONE, now_us);
   else if (operation->tried && last > operation->tried)
     /* Others have written since; whether over this change or without it can't be told. */
-    finish (self, operation, INF_DHT_UNCLEAR, now_us);
+    finish_operation (self, operation, INF_DHT_UNCLEAR, now_us);
   else if (order->action == INF_DHT_GET)
     keep_state (self, operation, INF_DHT_DONE, now_us);
   else if (order->is_conditional && order->if_version != current)
@@ -389,18 +392,18 @@ on_vote (InfDhtCore *self, Operation *operation, gint64 now_us)
     {
       if (operation->phase == PHASE_PREPARING)
         {
-          decide (self, operation, now_us);
+          decide_on_order (self, operation, now_us);
           return;
         }
       if (operation->collects)
         forget_key (self, operation);
-      finish (self, operation, operation->result, now_us);
+      finish_operation (self, operation, operation->result, now_us);
     }
   else if (n_refused > operation->n_owners - n_needed
            || (operation->phase == PHASE_PREPARING && operation->n_granted == 0))
     {
       if (operation->collects)
-        finish (self, operation, INF_DHT_NO_MAJORITY, now_us);
+        finish_operation (self, operation, INF_DHT_NO_MAJORITY, now_us);
       else
         fail_round (self, operation, now_us);
     }

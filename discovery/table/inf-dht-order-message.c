@@ -14,7 +14,7 @@
 #define NEWS_MAX_SIZE_BYTES (17 * 1024)
 
 static gboolean
-fail (GError **error)
+fail_as_invalid (GError **error)
 {
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                        "a message of the table that makes no sense");
@@ -52,7 +52,7 @@ inf_dht_order_decode (InfDhtOrder *ret, GBytes *bytes, GError **error)
   order.action = action;
   g_autoptr (GBytes) item = inf_wire_bytes_from_variant (field);
   if (action >= INF_DHT_N_ACTIONS || (action == INF_DHT_PUT) != (g_bytes_get_size (item) > 0))
-    return fail (error);
+    return fail_as_invalid (error);
   if (!inf_dht_key_check (order.key, error))
     return FALSE;
   if (action == INF_DHT_PUT)
@@ -97,7 +97,7 @@ inf_dht_outcome_decode (InfDhtOutcome *ret, GBytes *bytes, GError **error)
                  &n_answering);
   g_autoptr (GBytes) item = inf_wire_bytes_from_variant (field);
   if (result >= INF_DHT_N_RESULTS)
-    return fail (error);
+    return fail_as_invalid (error);
   if (g_bytes_get_size (item) > 0)
     {
       if (!inf_dht_item_peek (item, &outcome.state.writer, &outcome.state.ttl_s, error))
@@ -147,7 +147,7 @@ inf_dht_news_decode (GBytes **ret_proof, InfDhtReport *ret_report, GBytes *bytes
   g_variant_get (body, "(@aytt@ay)", &proof_field, &report.epoch, &report.store, &ready_field);
   const void *ready = g_variant_get_fixed_array (ready_field, &size, 1);
   if (size != sizeof report.ready)
-    return fail (error);
+    return fail_as_invalid (error);
   memcpy (report.ready, ready, size);
   *ret_report = report;
   g_autoptr (GBytes) proof = inf_wire_bytes_from_variant (proof_field);

@@ -511,7 +511,7 @@ drop_bare_promises (InfDhtReplica *self, guint index)
 /* Voting */
 
 static void
-describe (const Shard *shard, const Register *reg, guint64 known, InfDhtReply *ret)
+describe_register (const Shard *shard, const Register *reg, guint64 known, InfDhtReply *ret)
 {
   ret->floor = shard->floor;
   if (!reg || !reg->accepted)
@@ -539,7 +539,7 @@ prepare (InfDhtReplica *self, Shard *shard, const InfPeerId *asker, const InfDht
   reg = ensure_register (self, request->key);
   reg->promised = request->number;
   reg->promised_to = *asker;
-  describe (shard, reg, request->known, ret);
+  describe_register (shard, reg, request->known, ret);
   *saved_by = reg->saved_by;
   return INF_DHT_GRANTED;
 }

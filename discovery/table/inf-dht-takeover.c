@@ -132,7 +132,7 @@ begin_source (InfDhtTakeovers *self, Takeover *takeover, guint source, gint64 no
 }
 
 static void
-finish (InfDhtTakeovers *self, Takeover *takeover, gint64 now_us)
+finish_takeover (InfDhtTakeovers *self, Takeover *takeover, gint64 now_us)
 {
   if (takeover->has_owner)
     inf_dht_replica_drop_leftovers (self->replica, takeover->shard);
@@ -170,7 +170,7 @@ begin_shard (InfDhtTakeovers *self, guint shard, gint64 now_us)
   add_sources (takeover, &self->self, owners, n);
   g_hash_table_insert (self->running, GUINT_TO_POINTER (shard), takeover);
   if (takeover->n_needed == 0)
-    finish (self, takeover, now_us);
+    finish_takeover (self, takeover, now_us);
   else
     begin_source (self, takeover, 0, now_us);
 }
@@ -252,7 +252,7 @@ take_page (InfDhtTakeovers *self, Takeover *takeover, const InfDhtReply *reply, 
     }
   takeover->n_done += reply->is_last && takeover->source < takeover->n_former;
   if ((reply->is_last && takeover->is_whole) || takeover->n_done >= takeover->n_needed)
-    finish (self, takeover, now_us);
+    finish_takeover (self, takeover, now_us);
   else
     begin_source (self, takeover, takeover->source + 1, now_us);
 }

@@ -212,7 +212,7 @@ on_key_changed (const char *key, gpointer user_data)
 
 /* Voting */
 
-static void vote (InfDht *self);
+static void cast_own_votes (InfDht *self);
 
 static void
 held_free (Held *held)
@@ -231,7 +231,7 @@ local_vote_free (LocalVote *vote)
 }
 
 static void
-release (InfDht *self, Held *held)
+release_answer (InfDht *self, Held *held)
 {
   if (held->call)
     inf_link_call_return (held->call, held->reply);
@@ -255,13 +255,13 @@ on_saved (gboolean is_saved, gpointer user_data)
       g_queue_init (&self->held);
       while ((one = g_queue_pop_head (&held)))
         if (one->after <= self->n_saved)
-          release (self, one);
+          release_answer (self, one);
         else
           g_queue_push_tail (&self->held, one);
       self->is_waiting = FALSE;
       if (!g_queue_is_empty (&self->held))
         wait_for_disk (self);
-      vote (self);
+      cast_own_votes (self);
     }
   inf_dht_unref (self);
 }
@@ -277,11 +277,11 @@ wait_for_disk (InfDht *self)
 }
 
 static void
-hold (InfDht *self, Held *held)
+hold_until_saved (InfDht *self, Held *held)
 {
   if (held->after <= self->n_saved)
     {
-      release (self, held);
+      release_answer (self, held);
       return;
     }
   g_queue_push_tail (&self->held, held);
@@ -291,7 +291,7 @@ hold (InfDht *self, Held *held)
 /* What this node asks of itself takes no link. It is answered here, one after the other, rather
  * than within the core's question. To be called after whatever the core was told. */
 static void
-vote (InfDht *self)
+cast_own_votes (InfDht *self)
 {
   LocalVote *local;
 
@@ -304,7 +304,7 @@ vote (InfDht *self)
       held->ticket = local->ticket;
       held->after = inf_dht_core_answer (self->core, inf_dht_get_self (self), &local->request,
                                          g_get_monotonic_time (), &held->vote);
-      hold (self, held);
+      hold_until_saved (self, held);
       local_vote_free (local);
     }
   self->is_voting = FALSE;
@@ -325,7 +325,7 @@ inf_dht_return_when_saved (InfDht *dht, InfLinkCall *call, GBytes *reply, guint6
   held->call = call;
   held->reply = g_bytes_ref (reply);
   held->after = after;
-  hold (dht, held);
+  hold_until_saved (dht, held);
 }
 
 static void
@@ -351,7 +351,7 @@ on_vote_asked (InfLinkCall *call, gpointer user_data)
                                        g_get_monotonic_time (), &reply);
   g_autoptr (GBytes) bytes = inf_dht_reply_encode (&reply);
   inf_dht_return_when_saved (self, call, bytes, after);
-  vote (self);
+  cast_own_votes (self);
 }
 
 static void
@@ -367,7 +367,7 @@ on_voted (GObject *source, GAsyncResult *result, gpointer user_data)
       gboolean has_reply = bytes && inf_dht_reply_decode (&reply, bytes, NULL);
       inf_dht_core_take_reply (self->core, remote->ticket, &remote->owner,
                                has_reply ? &reply : NULL, g_get_monotonic_time ());
-      vote (self);
+      cast_own_votes (self);
     }
   inf_dht_unref (self);
   g_free (remote);
@@ -420,7 +420,7 @@ on_alarm (gpointer user_data)
 
   g_source_set_ready_time (self->alarm, -1);
   inf_dht_core_wake (self->core, g_get_monotonic_time ());
-  vote (self);
+  cast_own_votes (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -461,7 +461,7 @@ void
 inf_dht_order (InfDht *dht, const InfDhtOrder *order, InfDhtDoneFunc done, gpointer done_data)
 {
   inf_dht_core_order (dht->core, order, g_get_monotonic_time (), done, done_data);
-  vote (dht);
+  cast_own_votes (dht);
 }
 
 /* Returns: whether @epoch is news */
@@ -470,7 +470,7 @@ inf_dht_adopt (InfDht *dht, const InfDhtEpoch *epoch)
 {
   gboolean is_news = inf_dht_core_adopt (dht->core, epoch, g_get_monotonic_time ());
 
-  vote (dht);
+  cast_own_votes (dht);
   return is_news;
 }
 
@@ -549,7 +549,7 @@ start_core (InfDht *self, Store *store)
   self->core = inf_dht_core_new (self->replica, inf_dht_get_self (self), &port, self);
   start_alarm (self);
   inf_dht_core_wake (self->core, now_us);
-  vote (self);
+  cast_own_votes (self);
   inf_dht_news_start (self);
   inf_dht_orders_begin_early (self);
 }

@@ -71,7 +71,7 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Everything ends; who still has an answer to come finds nothing to be done. */
 static gboolean
-stop (gpointer user_data)
+stop_pair (gpointer user_data)
 {
   InfChatPair *pair = user_data;
 
@@ -319,7 +319,7 @@ series_of (const InfPeerInfo *info)
 
 /* Whether it can't be done is known before anything is started. */
 static gboolean
-check (InfJobContext *context, const InfPeerId *server, GError **error)
+check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 {
   const InfPeerId *own_id = inf_keypair_get_peer_id (context->keypair);
   g_autoptr (InfPeerInfo) own = inf_gossip_lookup (context->gossip, own_id);
@@ -359,7 +359,7 @@ inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
   const InfPeerId *own = inf_keypair_get_peer_id (context->keypair);
   g_autoptr (GPtrArray) participants = NULL;
 
-  if (check (context, server, error))
+  if (check_can_pair (context, server, error))
     participants = inf_chat_rank_list_participants (context, server, own, error);
   if (!participants)
     return NULL;
@@ -398,7 +398,7 @@ inf_chat_pair_free (InfChatPair *pair)
   pair->func = NULL;
   g_clear_handle_id (&pair->timer, g_source_remove);
   if (pair->is_connected)
-    g_timeout_add (LINGER_MS, stop, pair);
+    g_timeout_add (LINGER_MS, stop_pair, pair);
   else
-    stop (pair);
+    stop_pair (pair);
 }

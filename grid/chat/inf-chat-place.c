@@ -225,7 +225,7 @@ search_free (gpointer data)
 }
 
 static void
-finish (GTask *task)
+finish_search (GTask *task)
 {
   Search *search = g_task_get_task_data (task);
 
@@ -245,7 +245,7 @@ on_grace_over (gpointer user_data)
   Search *search = g_task_get_task_data (user_data);
 
   search->timer = 0;
-  finish (user_data);
+  finish_search (user_data);
   return G_SOURCE_REMOVE;
 }
 
@@ -333,7 +333,7 @@ ask_next (GTask *task)
   if (search->head_start && !inf_chat_places_choose (search->places, search->name))
     ask_everybody (task);
   else
-    finish (task);
+    finish_search (task);
 }
 
 static void

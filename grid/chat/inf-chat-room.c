@@ -109,7 +109,7 @@ add_action (InfChatRoom *room, guint guest, GBytes *frame, InfChatEntry *entry)
 }
 
 static void
-send (InfChatRoom *room, const Guest *guest, InfChatFrame frame, GVariant *body)
+send_frame (InfChatRoom *room, const Guest *guest, InfChatFrame frame, GVariant *body)
 {
   g_autoptr (GBytes) bytes = inf_chat_frame_encode (frame, body);
 
@@ -314,7 +314,7 @@ tell_reached (InfChatRoom *room)
       if (reached <= guest->told_reached)
         continue;
       guest->told_reached = reached;
-      send (room, guest, INF_CHAT_REACHED, g_variant_new ("(t)", reached));
+      send_frame (room, guest, INF_CHAT_REACHED, g_variant_new ("(t)", reached));
     }
 }
 
@@ -354,7 +354,8 @@ send_away (InfChatRoom *room, Guest *guest, InfError code, const char *why)
   if (guest->state == SENT_AWAY)
     return;
   if (guest->state != LOST)
-    send (room, guest, INF_CHAT_GOODBYE, g_variant_new ("(ss)", inf_error_code_name (code), why));
+    send_frame (room, guest, INF_CHAT_GOODBYE,
+                g_variant_new ("(ss)", inf_error_code_name (code), why));
   let_go (room, guest);
 }
 
@@ -396,9 +397,9 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, In
            || count_unanswered (room, peer) > INF_CHAT_MAX_VISITS)
     send_away (room, new_guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
   else
-    send (room, new_guest, INF_CHAT_CHALLENGE,
-          g_variant_new ("(@ay@ay)", inf_wire_variant_from_bytes (room->charter->bytes),
-                         inf_wire_variant_from_data (nonce, INF_CHAT_NONCE_SIZE_BYTES)));
+    send_frame (room, new_guest, INF_CHAT_CHALLENGE,
+                g_variant_new ("(@ay@ay)", inf_wire_variant_from_bytes (room->charter->bytes),
+                               inf_wire_variant_from_data (nonce, INF_CHAT_NONCE_SIZE_BYTES)));
 }
 
 /* Entering */
@@ -475,7 +476,7 @@ tell_people (InfChatRoom *room, const Guest *newcomer)
     {
       Guest *guest = room->guests->pdata[i];
       if (guest->state == IN && g_hash_table_add (told, &guest->peer))
-        send (room, newcomer, INF_CHAT_PERSON, describe_person (guest, TRUE));
+        send_frame (room, newcomer, INF_CHAT_PERSON, describe_person (guest, TRUE));
     }
 }
 
@@ -530,7 +531,7 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   guest->state = IN;
   tell_history (room, guest, answer.after);
   tell_people (room, guest);
-  send (room, guest, INF_CHAT_WELCOME, g_variant_new ("(b)", !is_muted (room, &guest->peer)));
+  send_frame (room, guest, INF_CHAT_WELCOME, g_variant_new ("(b)", !is_muted (room, &guest->peer)));
   if (was_here && !former)
     return;
   g_autoptr (GBytes) news = inf_chat_frame_encode (INF_CHAT_PERSON, describe_person (guest, TRUE));
@@ -591,7 +592,7 @@ refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *why, gint64
 {
   if (++guest->n_refusals < MAX_REFUSALS)
     {
-      send (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, why));
+      send_frame (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, why));
       return;
     }
   gint64 until_unix_us = now_unix_us + BAN_US;
@@ -755,8 +756,8 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
       if (guest->state == SENT_AWAY)
         continue;
       guest->state = SENT_AWAY;
-      send (room, guest, INF_CHAT_GOODBYE,
-            g_variant_new ("(ss)", inf_error_code_name (reason->code), reason->message));
+      send_frame (room, guest, INF_CHAT_GOODBYE,
+                  g_variant_new ("(ss)", inf_error_code_name (reason->code), reason->message));
       add_action (room, guest->number, NULL, NULL);
     }
 }

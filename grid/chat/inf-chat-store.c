@@ -227,7 +227,7 @@ read_entries (InfDb *db, const Query *query, GError **error)
 }
 
 static gboolean
-answer (InfDb *db, gpointer data, GError **error)
+answer_query (InfDb *db, gpointer data, GError **error)
 {
   Query *query = data;
   GError *reason = NULL;
@@ -241,7 +241,7 @@ answer (InfDb *db, gpointer data, GError **error)
 }
 
 static void
-work (gpointer data, gpointer user_data)
+do_work (gpointer data, gpointer user_data)
 {
   g_autofree Work *work = data;
   InfChatStore *store = user_data;
@@ -302,7 +302,7 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
 
   store->grid = inf_grid_ref (grid);
   store->rooms = g_ptr_array_new_with_free_func (room_free);
-  store->thread = g_thread_pool_new (work, store, 1, FALSE, NULL);
+  store->thread = g_thread_pool_new (do_work, store, 1, FALSE, NULL);
   store->db = inf_db_open (path, &schema, error);
   if (!store->db || !load_rooms (store, error))
     return NULL;
@@ -421,8 +421,8 @@ inf_chat_store_add (InfChatStore *store, InfChatEntry *entry)
 }
 
 static void
-ask (InfChatStore *store, InfChatCharter *charter, const char *text, gint64 before_unix_us,
-     guint limit, GTask *task)
+queue_query (InfChatStore *store, InfChatCharter *charter, const char *text, gint64 before_unix_us,
+             guint limit, GTask *task)
 {
   Query *query = g_new (Query, 1);
 
@@ -432,7 +432,7 @@ ask (InfChatStore *store, InfChatCharter *charter, const char *text, gint64 befo
                     .before_unix_us = before_unix_us,
                     .limit = limit,
                     .task = task };
-  push (store, answer, query, query_free);
+  push (store, answer_query, query, query_free);
 }
 
 /**
@@ -448,8 +448,8 @@ void
 inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
-  ask (store, charter, NULL, 0, INF_CHAT_RECENT_ENTRIES,
-       g_task_new (NULL, NULL, callback, user_data));
+  queue_query (store, charter, NULL, 0, INF_CHAT_RECENT_ENTRIES,
+               g_task_new (NULL, NULL, callback, user_data));
 }
 
 /**
@@ -467,8 +467,8 @@ inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, const
                              gint64 before_unix_us, guint limit, GAsyncReadyCallback callback,
                              gpointer user_data)
 {
-  ask (store, charter, text, before_unix_us, MIN (limit, INF_CHAT_STORE_MAX_FOUND),
-       g_task_new (NULL, NULL, callback, user_data));
+  queue_query (store, charter, text, before_unix_us, MIN (limit, INF_CHAT_STORE_MAX_FOUND),
+               g_task_new (NULL, NULL, callback, user_data));
 }
 
 /**

@@ -150,7 +150,7 @@ get_grid (InfChatVisit *self)
 /* Events */
 
 static void
-emit (InfChatVisit *self, GVariantDict *event)
+emit_event (InfChatVisit *self, GVariantDict *event)
 {
   g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_dict_end (event));
 
@@ -164,7 +164,7 @@ emit_text (InfChatVisit *self, const char *kind, const char *key, const char *te
 
   g_variant_dict_insert (&event, "event", "s", kind);
   g_variant_dict_insert (&event, key, "s", text);
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void
@@ -175,7 +175,7 @@ emit_refusal (InfChatVisit *self, const InfChatMessage *message, const char *why
   g_variant_dict_insert (&event, "event", "s", "refused");
   g_variant_dict_insert (&event, "text", "s", message->text);
   g_variant_dict_insert (&event, "why", "s", why);
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void
@@ -188,7 +188,7 @@ emit_member (InfChatVisit *self, const char *kind, const InfChatMember *member)
   g_variant_dict_insert (&event, "name", "s", member->name);
   g_variant_dict_insert (&event, "id", "s", id);
   g_variant_dict_insert (&event, "own", "b", inf_peer_id_equal (&member->id, own_id (self)));
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void
@@ -410,7 +410,7 @@ emit_entered (Line *line, gboolean may_write)
   g_variant_dict_insert (&event, "founder", "b",
                          inf_peer_id_equal (&self->charter->founder_id, own_id (self)));
   g_variant_dict_insert (&event, "muted", "b", !may_write);
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void
@@ -541,7 +541,7 @@ take_entry (Line *line, GBytes *frame, GError **error)
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
   describe_entry (&event, entry, own_id (self));
   g_variant_dict_insert (&event, "history", "b", !self->was_in);
-  emit (self, &event);
+  emit_event (self, &event);
   return TRUE;
 }
 
@@ -603,7 +603,7 @@ take_reached (InfChatVisit *self, GVariant *body)
   g_variant_get (body, "(t)", &number);
   g_variant_dict_insert (&event, "event", "s", "reached");
   g_variant_dict_insert (&event, "number", "t", number);
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void
@@ -949,7 +949,7 @@ on_told (const InfChatMessage *message, gpointer user_data)
   describe_message (&event, message, own_id (self));
   g_variant_dict_insert (&event, "name", "s", member->name);
   g_variant_dict_insert (&event, "time-unix", "x", g_get_real_time ());
-  emit (self, &event);
+  emit_event (self, &event);
   return TRUE;
 }
 
@@ -1015,7 +1015,7 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_variant_dict_insert (&event, "whom", "s", name);
   g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (way));
   g_variant_dict_insert (&event, "time-unix", "x", g_get_real_time ());
-  emit (self, &event);
+  emit_event (self, &event);
 }
 
 static void

@@ -12,7 +12,7 @@
  * come too early. */
 
 static int
-fail (GError **error, const char *what)
+fail_with_errno (GError **error, const char *what)
 {
   int number = errno;
 
@@ -37,11 +37,11 @@ inf_folder_mount (const char *path, GError **error)
   g_auto (InfFolderFd) fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC | O_NONBLOCK);
 
   if (fd < 0)
-    return fail (error, "/dev/fuse");
+    return fail_with_errno (error, "/dev/fuse");
   g_autofree char *options = g_strdup_printf (
       "fd=%d,rootmode=40000,user_id=%u,group_id=%u,allow_other", fd, getuid (), getgid ());
   if (mount ("job", path, "fuse.infinity", MS_NOSUID | MS_NODEV, options) < 0)
-    return fail (error, "mounting the shared folder");
+    return fail_with_errno (error, "mounting the shared folder");
   return g_steal_fd (&fd);
 }
 
@@ -60,6 +60,6 @@ inf_folder_listen (GError **error)
 
   if (fd < 0 || bind (fd, (const struct sockaddr *)&address, sizeof address) < 0
       || listen (fd, SOMAXCONN) < 0)
-    return fail (error, "the shared folder's port");
+    return fail_with_errno (error, "the shared folder's port");
   return g_steal_fd (&fd);
 }

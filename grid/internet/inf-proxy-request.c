@@ -18,7 +18,7 @@ static const char *const dropped[]
     = { "Connection", "Host", "HTTP2-Settings", "Keep-Alive", "TE", "Upgrade" };
 
 static gboolean
-fail (GError **error, const char *what)
+refuse_request (GError **error, const char *what)
 {
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "not a request to a proxy: %s", what);
   return FALSE;
@@ -99,18 +99,18 @@ read_first_line (InfProxyRequest *request, const char *line, GError **error)
 
   if (g_strv_length (words) != 3 || !is_token (words[0])
       || (!g_str_equal (words[2], "HTTP/1.1") && !g_str_equal (words[2], "HTTP/1.0")))
-    return fail (error, "expected a method, a URL and HTTP/1.1");
+    return refuse_request (error, "expected a method, a URL and HTTP/1.1");
   target = words[1];
   request->is_tunnel = g_str_equal (words[0], "CONNECT");
   if (request->is_tunnel)
     return (read_authority (request, target, strlen (target), 0) && request->port != 0)
-           || fail (error, "expected a host and a port to connect to");
+           || refuse_request (error, "expected a host and a port to connect to");
   if (g_ascii_strncasecmp (target, "http://", 7) != 0)
-    return fail (error, "expected a URL that begins with http://");
+    return refuse_request (error, "expected a URL that begins with http://");
   authority = target + 7;
   target = authority + strcspn (authority, "/?#");
   if (!read_authority (request, authority, (gsize)(target - authority), HTTP_PORT))
-    return fail (error, "there is no such host in a URL");
+    return refuse_request (error, "there is no such host in a URL");
   g_string_append_printf (request->head, "%s %s%s %s\r\n", words[0], *target == '/' ? "" : "/",
                           target, words[2]);
   write_host (request);
@@ -134,7 +134,7 @@ read_header (InfProxyRequest *request, const char *line, GError **error)
   g_autofree char *name = colon ? g_strndup (line, (gsize)(colon - line)) : NULL;
 
   if (!name || !is_token (name))
-    return fail (error, "a header without a name");
+    return refuse_request (error, "a header without a name");
   if (!request->is_tunnel && !is_dropped (name))
     g_string_append_printf (request->head, "%s\r\n", line);
   if (g_ascii_strcasecmp (name, "Connection") == 0 && strcasestr (colon, "close"))
@@ -184,19 +184,19 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
   *request = (InfProxyRequest){ .head = NULL };
   if (size_bytes < 4 || memcmp (head + size_bytes - 4, "\r\n\r\n", 4) != 0
       || !is_text (head, size_bytes))
-    return fail (error, "it has control characters");
+    return refuse_request (error, "it has control characters");
   g_autofree char *text = g_strndup (head, size_bytes - 4);
   /* Some clients send an empty line after a body (RFC 9112, 2.2). */
   g_auto (GStrv) lines = g_strsplit (text + (g_str_has_prefix (text, "\r\n") ? 2 : 0), "\r\n", -1);
   if (!lines[0] || !read_first_line (&parsed, lines[0], error))
-    return lines[0] ? FALSE : fail (error, "it is empty");
+    return lines[0] ? FALSE : refuse_request (error, "it is empty");
   for (guint i = 1; lines[i]; i++)
     if (!read_header (&parsed, lines[i], error))
       return FALSE;
   if (!parsed.is_tunnel)
     g_string_append (parsed.head, parsed.is_last ? CLOSING "\r\n" : "\r\n");
   if (!has_clear_length (parsed.head))
-    return fail (error, "the length of its body is unclear");
+    return refuse_request (error, "the length of its body is unclear");
   *request = parsed;
   parsed = (InfProxyRequest){ .head = NULL };
   return TRUE;

@@ -37,7 +37,7 @@ inf_job_turn_keep (InfJobTurn *turn)
 }
 
 static void
-finish (InfJobTurn *turn)
+finish_job (InfJobTurn *turn)
 {
   InfJobState state = inf_job_get_end_state (turn->job);
 
@@ -72,7 +72,7 @@ finish_round (InfJobTurn *turn)
       if (job->hosts->len > 0 || (job->attempt > 1 && job->spec->restart_files[0]))
         inf_job_turn_keep (turn);
       else
-        finish (turn);
+        finish_job (turn);
       return;
     }
 }
@@ -86,7 +86,7 @@ keep_failed (InfJobTurn *turn, const InfJobEvent *event)
   if (job->outcome == INF_JOB_OUTCOME_DONE)
     inf_job_set_reason (job, event->code, job->unkept,
                         inf_job_cause_of_host ("keeping-failed", NULL, job->unkept));
-  finish (turn);
+  finish_job (turn);
 }
 
 void
@@ -98,7 +98,7 @@ inf_job_turn_in_keeping (InfJobTurn *turn, const InfJobEvent *event)
       inf_job_set_unkept (turn->job, NULL);
       if (turn->job->outcome == INF_JOB_OUTCOME_DONE)
         inf_job_set_reason (turn->job, INF_ERROR_FAILED, NULL, NULL);
-      finish (turn);
+      finish_job (turn);
       return;
     case INF_JOB_EVENT_KEEP_FAILED:
       keep_failed (turn, event);

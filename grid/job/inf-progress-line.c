@@ -106,7 +106,7 @@ try_special (InfProgressParser *parser, const char *text)
 }
 
 static void
-report (InfProgressParser *parser, gboolean is_cut)
+report_line (InfProgressParser *parser, gboolean is_cut)
 {
   GByteArray *bytes = parser->line;
   /* A byte that is no UTF-8 becomes a character of three. */
@@ -146,10 +146,10 @@ inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsize siz
       bytes += taken;
       size_bytes -= taken;
       if (length > room)
-        report (parser, TRUE);
+        report_line (parser, TRUE);
       else if (end)
         {
-          report (parser, FALSE);
+          report_line (parser, FALSE);
           bytes++;
           size_bytes--;
         }
@@ -166,5 +166,5 @@ void
 inf_progress_parser_finish (InfProgressParser *parser)
 {
   if (parser->line->len > 0)
-    report (parser, FALSE);
+    report_line (parser, FALSE);
 }

@@ -84,7 +84,7 @@ inf_agent_call_init (InfAgentCall *self)
 
 /* The server's own reference goes with this. */
 static void
-finish (InfAgentCall *self)
+finish_call (InfAgentCall *self)
 {
   InfAgentCallFunc finished = self->finished;
 
@@ -176,7 +176,7 @@ on_event (int fd, GIOCondition condition, gpointer user_data)
   gssize size = receive (self, buffer);
   if (size <= 0)
     {
-      finish (self);
+      finish_call (self);
       return G_SOURCE_REMOVE;
     }
   self->open = TRUE;
@@ -230,7 +230,7 @@ inf_agent_call_new_direct (guint host_index, const char *command_line, const int
 void
 inf_agent_call_cancel (InfAgentCall *self)
 {
-  finish (self);
+  finish_call (self);
   g_signal_emit (self, signals[CANCELLED], 0);
 }
 
@@ -313,5 +313,5 @@ inf_agent_call_return (InfAgentCall *self, int exit_status, const char *message)
     g_signal_emit (self, signals[RETURNED], 0, exit_status);
   else if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
     g_debug ("an agent went away before its answer");
-  finish (self);
+  finish_call (self);
 }

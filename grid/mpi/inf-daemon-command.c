@@ -78,7 +78,7 @@ inf_daemon_field_is_uri (const char *value)
 /* The command */
 
 static void
-add (GPtrArray *argv, const char *word)
+add_word (GPtrArray *argv, const char *word)
 {
   g_ptr_array_add (argv, g_strdup (word));
 }
@@ -119,7 +119,7 @@ inf_daemon_command_read (const InfOpenMpi *mpi, const char *line, GError **error
     }
   g_auto (GStrv) words = g_strsplit_set (line, " \"", -1);
   for (const char *const *word = mpi->daemon; *word; word++)
-    add (argv, *word);
+    add_word (argv, *word);
   for (const InfDaemonField *field = mpi->fields; field->name; field++)
     {
       const char *value = find_value (words, field->name);
@@ -130,9 +130,9 @@ inf_daemon_command_read (const InfOpenMpi *mpi, const char *line, GError **error
                        mpi->daemon[0], value ? "not allowed as" : "it lacks", field->name);
           return NULL;
         }
-      add (argv, mpi->option);
-      add (argv, field->name);
-      add (argv, value);
+      add_word (argv, mpi->option);
+      add_word (argv, field->name);
+      add_word (argv, value);
     }
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);

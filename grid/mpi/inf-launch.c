@@ -58,7 +58,7 @@ check_program (const char *program, GError **error)
 }
 
 static void
-add (GPtrArray *argv, const char *first, const char *second)
+add_words (GPtrArray *argv, const char *first, const char *second)
 {
   g_ptr_array_add (argv, g_strdup (first));
   if (second)
@@ -99,8 +99,8 @@ add_shell (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands)
           g_string_append_printf (script, " \"${%u}\"", n_words++);
       g_string_append (script, "; ");
     }
-  add (argv, "/bin/sh", NULL);
-  add (argv, "-c", script->str);
+  add_words (argv, "/bin/sh", NULL);
+  add_words (argv, "-c", script->str);
 }
 
 /* Adds what is one program to mpiexec. */
@@ -113,18 +113,18 @@ add_commands (GPtrArray *argv, const InfLaunchCommand *commands, guint n_command
   for (guint i = 0; i < n_commands; i++)
     n_ranks += commands[i].n_ranks;
   g_autofree char *number = g_strdup_printf ("%u", n_ranks);
-  add (argv, "-np", number);
-  add (argv, "--wdir", INF_SANDBOX_JOB_DIR);
+  add_words (argv, "-np", number);
+  add_words (argv, "--wdir", INF_SANDBOX_JOB_DIR);
   for (; env && *env; env++)
-    add (argv, "-x", *env);
+    add_words (argv, "-x", *env);
   if (n_commands > 1 || (commands[0].args && g_strv_contains (commands[0].args, ":")))
     add_shell (argv, commands, n_commands);
   for (guint i = 0; i < n_commands; i++)
     {
-      add (argv, commands[i].program, NULL);
+      add_words (argv, commands[i].program, NULL);
       for (const char *const *word = commands[i].args; word && *word; word++)
         if (!g_str_equal (*word, ":"))
-          add (argv, *word, NULL);
+          add_words (argv, *word, NULL);
     }
 }
 
@@ -169,17 +169,17 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
 
   argv = g_ptr_array_new_with_free_func (g_free);
   g_autofree char *hosts = host_list (launch);
-  add (argv, "mpiexec", "--leave-session-attached");
+  add_words (argv, "mpiexec", "--leave-session-attached");
   /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
-  add (argv, "--bind-to", "none");
+  add_words (argv, "--bind-to", "none");
   if (is_dealt (launch))
-    add (argv, "--map-by", "node");
-  add (argv, "--host", hosts);
+    add_words (argv, "--map-by", "node");
+  add_words (argv, "--host", hosts);
   guint n_together = launch->mpi && launch->mpi->has_one_program ? n_commands : 1;
   for (guint i = 0; i < n_commands; i += n_together)
     {
       if (i > 0)
-        add (argv, ":", NULL);
+        add_words (argv, ":", NULL);
       add_commands (argv, commands + i, n_together, launch->env);
     }
   g_ptr_array_add (argv, NULL);

@@ -17,7 +17,7 @@
 #define EXIT_NOT_RUN 255
 
 static int
-fail (const char *what)
+fail_with_errno (const char *what)
 {
   fprintf (stderr, "infinity-agent: %s: %s\n", what, strerror (errno));
   return EXIT_NOT_RUN;
@@ -95,7 +95,7 @@ wait_for_status (int fd)
     size = recv (fd, reply, sizeof reply, 0);
   while (size < 0 && errno == EINTR);
   if (size < 0)
-    return fail ("waiting for the remote command");
+    return fail_with_errno ("waiting for the remote command");
   if (size == 0)
     {
       fprintf (stderr, "infinity-agent: infinityd went away\n");
@@ -120,12 +120,12 @@ main (int argc, char **argv)
   if (size == 0)
     {
       errno = E2BIG;
-      return fail ("command line");
+      return fail_with_errno ("command line");
     }
   int fd = connect_to_daemon ();
   if (fd < 0)
-    return fail ("infinityd");
+    return fail_with_errno ("infinityd");
   if (send_request (fd, request, size) < 0)
-    return fail ("handing the command to infinityd");
+    return fail_with_errno ("handing the command to infinityd");
   return wait_for_status (fd);
 }

@@ -30,7 +30,7 @@ static const char *const secret_names[] = { "Renviron.site", "jmxremote.password
 static const char *const sys_paths[] = { "/sys/devices/system", "/sys/kernel/mm" };
 
 static void
-add (GPtrArray *argv, const char *first, ...)
+add_words (GPtrArray *argv, const char *first, ...)
 {
   va_list words;
 
@@ -55,12 +55,12 @@ add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
     close (fd);
   if (high_fd < 0)
     {
-      add (argv, "--ro-bind", from, to, NULL);
+      add_words (argv, "--ro-bind", from, to, NULL);
       return;
     }
   g_autofree char *number = g_strdup_printf ("%d", high_fd);
   g_array_append_val (fds, high_fd);
-  add (argv, "--perms", "0644", "--file", number, to, NULL);
+  add_words (argv, "--perms", "0644", "--file", number, to, NULL);
 }
 
 /* A merged /usr has /lib → usr/lib; an older system a directory of its own. */
@@ -73,9 +73,9 @@ add_system_dir (GPtrArray *argv, const char *path)
     return;
   target = g_file_read_link (path, NULL);
   if (target)
-    add (argv, "--symlink", target, path, NULL);
+    add_words (argv, "--symlink", target, path, NULL);
   else
-    add (argv, "--ro-bind", path, path, NULL);
+    add_words (argv, "--ro-bind", path, path, NULL);
 }
 
 static gboolean
@@ -102,9 +102,9 @@ hide_secrets (GPtrArray *argv, const char *path)
         continue;
       gboolean is_secret = !is_public (&info) || g_strv_contains (secret_names, name);
       if (is_secret && S_ISDIR (info.st_mode))
-        add (argv, "--tmpfs", child, "--remount-ro", child, NULL);
+        add_words (argv, "--tmpfs", child, "--remount-ro", child, NULL);
       else if (is_secret)
-        add (argv, "--ro-bind", INF_STAGING_DIR "/empty", child, NULL);
+        add_words (argv, "--ro-bind", INF_STAGING_DIR "/empty", child, NULL);
       else if (S_ISDIR (info.st_mode))
         hide_secrets (argv, child);
     }
@@ -134,7 +134,7 @@ add_programs (GPtrArray *argv)
 {
   const char *dirs[] = { "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32" };
 
-  add (argv, "--ro-bind", "/usr", "/usr", NULL);
+  add_words (argv, "--ro-bind", "/usr", "/usr", NULL);
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     add_system_dir (argv, dirs[i]);
 }
@@ -154,10 +154,10 @@ add_system (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
       add_read_only (argv, fds, from, to);
     }
   for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
-    add (argv, "--ro-bind-try", sys_paths[i], sys_paths[i], NULL);
-  add (argv, "--proc", "/proc", "--dev", "/dev", NULL);
-  add (argv, "--bind", INF_STAGING_DIR "/shm", "/dev/shm", NULL);
-  add (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
+    add_words (argv, "--ro-bind-try", sys_paths[i], sys_paths[i], NULL);
+  add_words (argv, "--proc", "/proc", "--dev", "/dev", NULL);
+  add_words (argv, "--bind", INF_STAGING_DIR "/shm", "/dev/shm", NULL);
+  add_words (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
   /* mpiexec has no use for them, and every mount delays the start */
   if (!*config->agent_dir)
     add_settings (argv, fds);
@@ -166,16 +166,16 @@ add_system (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
 static void
 add_binds (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
 {
-  add (argv, "--bind",
-       inf_sandbox_config_mounts_folder (config) ? INF_STAGING_SHARED : INF_STAGING_JOB,
-       INF_SANDBOX_JOB_DIR, NULL);
+  add_words (argv, "--bind",
+             inf_sandbox_config_mounts_folder (config) ? INF_STAGING_SHARED : INF_STAGING_JOB,
+             INF_SANDBOX_JOB_DIR, NULL);
   if (*config->agent_dir)
-    add (argv, "--ro-bind", INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, NULL);
+    add_words (argv, "--ro-bind", INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, NULL);
   for (guint i = 0; i < config->binds->len; i++)
     {
       InfSandboxBind *bind = g_ptr_array_index (config->binds, i);
       g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i);
-      add (argv, "--ro-bind", from, bind->sandbox_path, NULL);
+      add_words (argv, "--ro-bind", from, bind->sandbox_path, NULL);
     }
   for (guint i = 0; i < config->files->len; i++)
     {
@@ -188,13 +188,13 @@ add_binds (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
 static void
 add_variable (GPtrArray *argv, const char *name, const char *value)
 {
-  add (argv, "--setenv", name, value, NULL);
+  add_words (argv, "--setenv", name, value, NULL);
 }
 
 static void
 add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
-  add (argv, "--clearenv", NULL);
+  add_words (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");
   add_variable (argv, "HOME", "/tmp");
   add_variable (argv, "TMPDIR", "/tmp");
@@ -224,10 +224,10 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
   g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
   g_autofree char *host_name = inf_sandbox_config_dup_name (config, config->own_index);
 
-  add (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
-       "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",
-       host_name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp", seccomp,
-       NULL);
+  add_words (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
+             "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try",
+             "--hostname", host_name, "--die-with-parent", "--new-session", "--cap-drop", "ALL",
+             "--seccomp", seccomp, NULL);
 }
 
 /**
@@ -256,10 +256,10 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
   add_binds (argv, fds, config);
   add_env (argv, config, env);
   /* /dev and / are memory that a job could otherwise fill; in /proc it could raise its weight. */
-  add (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--remount-ro", "/", "--chdir", cwd,
-       "--", NULL);
+  add_words (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--remount-ro", "/", "--chdir",
+             cwd, "--", NULL);
   for (; *command; command++)
-    add (argv, *command, NULL);
+    add_words (argv, *command, NULL);
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
 }
@@ -281,20 +281,21 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
 
   add_isolation (argv, config, seccomp_fd);
   add_programs (argv);
-  add (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
-  add (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
+  add_words (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
+  add_words (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
   /* A client has to see which ranks are killed. That is the sandbox's /proc, not the machine's, and
    * the links in it can't be followed from another user namespace. */
   if (is_client)
-    add (argv, "--ro-bind", "/proc", "/proc", NULL);
+    add_words (argv, "--ro-bind", "/proc", "/proc", NULL);
   else
-    add (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
+    add_words (argv, "--proc", "/proc", "--remount-ro", "/proc", NULL);
   add_env (argv, config, (const char *[]){ NULL });
-  add (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--", "/infinity-folder", NULL);
+  add_words (argv, "--remount-ro", "/", "--chdir", INF_SANDBOX_JOB_DIR, "--", "/infinity-folder",
+             NULL);
   if (is_client)
-    add (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL, NULL);
+    add_words (argv, "client", server, config->has_one_slot ? "--one-rank" : NULL, NULL);
   else
-    add (argv, "server", NULL);
+    add_words (argv, "server", NULL);
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (argv, FALSE);
 }

@@ -329,7 +329,7 @@ is_inside (const char *sandbox_path)
 }
 
 static gboolean
-check (InfSandboxConfig *config, GError **error)
+check_config (InfSandboxConfig *config, GError **error)
 {
   if (!inf_sandbox_index_is_valid (config->own_index))
     {
@@ -430,5 +430,5 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   g_free (config->folder_program);
   config->folder_program = g_strdup (folder_program);
   config->has_one_slot = has_one_slot;
-  return check (config, error) ? g_steal_pointer (&config) : NULL;
+  return check_config (config, error) ? g_steal_pointer (&config) : NULL;
 }

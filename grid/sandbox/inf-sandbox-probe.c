@@ -87,8 +87,8 @@ inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean wor
 }
 
 static void
-add (InfSandboxReport *report, const char *name, gboolean works, gboolean needed, const char *found,
-     const char *why, const char *remedy)
+add_finding (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
+             const char *found, const char *why, const char *remedy)
 {
   inf_sandbox_report_add (report, name, works, needed, found, why, remedy);
   report->can_contain &= works || !needed;
@@ -171,15 +171,16 @@ probe_helper (InfSandboxReport *report)
   gboolean has_network = inf_sandbox_probe_parse_line (printed, "job-network", &network);
   gboolean has_cgroups = inf_sandbox_probe_parse_line (printed, "cgroups", &cgroups);
 
-  add (report, "user-namespaces", has_namespaces, TRUE, error ? error->message : namespaces,
-       WHY_NAMESPACES, error ? "reinstall Infinity" : remedy);
-  add (report, "job-network", has_network, TRUE, error ? error->message : network, WHY_NETWORK,
-       has_namespaces ? "sudo modprobe veth" : remedy);
-  add (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups, WHY_CGROUPS,
-       find_cgroups_remedy ());
+  add_finding (report, "user-namespaces", has_namespaces, TRUE, error ? error->message : namespaces,
+               WHY_NAMESPACES, error ? "reinstall Infinity" : remedy);
+  add_finding (report, "job-network", has_network, TRUE, error ? error->message : network,
+               WHY_NETWORK, has_namespaces ? "sudo modprobe veth" : remedy);
+  add_finding (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups, WHY_CGROUPS,
+               find_cgroups_remedy ());
   report->can_share_folder = inf_sandbox_probe_parse_line (printed, "shared-folder", &folder);
-  add (report, "shared-folder", report->can_share_folder, FALSE, error ? error->message : folder,
-       WHY_FOLDER, has_namespaces ? find_folder_remedy () : remedy);
+  add_finding (report, "shared-folder", report->can_share_folder, FALSE,
+               error ? error->message : folder, WHY_FOLDER,
+               has_namespaces ? find_folder_remedy () : remedy);
   return has_namespaces && has_network;
 }
 
@@ -264,11 +265,11 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
   g_autofree char *remedy = version ? inf_namespaces_remedy () : g_strdup (INSTALL "bubblewrap");
 
   if (version && !helper_works)
-    add (report, "bubblewrap", FALSE, TRUE, "can't be tried without the above", WHY_BUBBLEWRAP,
-         remedy);
+    add_finding (report, "bubblewrap", FALSE, TRUE, "can't be tried without the above",
+                 WHY_BUBBLEWRAP, remedy);
   else
-    add (report, "bubblewrap", works, TRUE, works ? version : error->message, WHY_BUBBLEWRAP,
-         remedy);
+    add_finding (report, "bubblewrap", works, TRUE, works ? version : error->message,
+                 WHY_BUBBLEWRAP, remedy);
 }
 
 /**

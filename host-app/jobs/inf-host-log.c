@@ -102,7 +102,7 @@ read_on (InfHostLog *self)
 }
 
 static void
-stop (InfHostLog *self)
+stop_following (InfHostLog *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
   if (self->cancellable)
@@ -116,7 +116,7 @@ inf_host_log_map (GtkWidget *widget)
   InfHostLog *self = INF_HOST_LOG (widget);
 
   GTK_WIDGET_CLASS (inf_host_log_parent_class)->map (widget);
-  stop (self);
+  stop_following (self);
   self->cancellable = g_cancellable_new ();
   read_on (self);
 }
@@ -124,7 +124,7 @@ inf_host_log_map (GtkWidget *widget)
 static void
 inf_host_log_unmap (GtkWidget *widget)
 {
-  stop (INF_HOST_LOG (widget));
+  stop_following (INF_HOST_LOG (widget));
   GTK_WIDGET_CLASS (inf_host_log_parent_class)->unmap (widget);
 }
 
@@ -133,7 +133,7 @@ inf_host_log_dispose (GObject *object)
 {
   InfHostLog *self = INF_HOST_LOG (object);
 
-  stop (self);
+  stop_following (self);
   g_clear_object (&self->service);
   g_clear_object (&self->item);
   G_OBJECT_CLASS (inf_host_log_parent_class)->dispose (object);

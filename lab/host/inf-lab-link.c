@@ -32,7 +32,7 @@ set_address (struct sockaddr *where, const char *text)
 }
 
 static gboolean
-finish (int fd, gboolean done, const char *interface, GError **error)
+finish_change (int fd, gboolean done, const char *interface, GError **error)
 {
   if (!done)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "configuring %s: %s", interface,
@@ -65,7 +65,7 @@ inf_lab_link_up (const char *interface, GError **error)
 {
   int fd = open_socket (error);
 
-  return fd >= 0 && finish (fd, set_up_flag (fd, interface), interface, error);
+  return fd >= 0 && finish_change (fd, set_up_flag (fd, interface), interface, error);
 }
 
 /* Without this an IPv6 address can't be used for the first second or two, while the kernel asks
@@ -122,11 +122,11 @@ inf_lab_link_configure (const char *interface, const char *address, GError **err
   if (fd < 0)
     return FALSE;
   skip_duplicate_detection (interface);
-  return finish (fd,
-                 set_ifreq_address (fd, SIOCSIFADDR, interface, address)
-                     && set_ifreq_address (fd, SIOCSIFNETMASK, interface, "255.255.0.0")
-                     && set_up_flag (fd, interface) && add_multicast_route (fd, interface),
-                 interface, error);
+  return finish_change (fd,
+                        set_ifreq_address (fd, SIOCSIFADDR, interface, address)
+                            && set_ifreq_address (fd, SIOCSIFNETMASK, interface, "255.255.0.0")
+                            && set_up_flag (fd, interface) && add_multicast_route (fd, interface),
+                        interface, error);
 }
 
 /**
@@ -143,10 +143,10 @@ inf_lab_link_add_address (const char *interface, guint number, const char *addre
   int fd = open_socket (error);
 
   return fd >= 0
-         && finish (fd,
-                    set_ifreq_address (fd, SIOCSIFADDR, label, address)
-                        && set_ifreq_address (fd, SIOCSIFNETMASK, label, "255.255.255.255"),
-                    label, error);
+         && finish_change (fd,
+                           set_ifreq_address (fd, SIOCSIFADDR, label, address)
+                               && set_ifreq_address (fd, SIOCSIFNETMASK, label, "255.255.255.255"),
+                           label, error);
 }
 
 /**
@@ -165,5 +165,5 @@ inf_lab_link_add_gateway (const char *interface, const char *address, GError **e
   set_address (&route.rt_dst, "0.0.0.0");
   set_address (&route.rt_genmask, "0.0.0.0");
   set_address (&route.rt_gateway, address);
-  return fd >= 0 && finish (fd, ioctl (fd, SIOCADDRT, &route) == 0, interface, error);
+  return fd >= 0 && finish_change (fd, ioctl (fd, SIOCADDRT, &route) == 0, interface, error);
 }

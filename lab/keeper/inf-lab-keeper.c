@@ -55,8 +55,8 @@ block_signals (Keeper *keeper)
 }
 
 static gboolean
-start (Keeper *keeper, const char *name, guint n_hosts, const char *const *share,
-       const char *const *outside, GError **error)
+start_lab (Keeper *keeper, const char *name, guint n_hosts, const char *const *share,
+           const char *const *outside, GError **error)
 {
   g_autofree char *control = NULL;
 
@@ -90,7 +90,7 @@ is_reachable (Keeper *keeper)
 }
 
 static void
-stop (Keeper *keeper)
+stop_lab (Keeper *keeper)
 {
   g_autoptr (GError) error = NULL;
 
@@ -129,7 +129,7 @@ handle_request (Keeper *keeper, int fd, GVariant *request)
   g_variant_get (request, "(&suud)", &verb, &host, &other, &value);
   if (strcmp (verb, "stop") == 0)
     {
-      stop (keeper);
+      stop_lab (keeper);
       send_reply (fd, NULL, NULL);
       return FALSE;
     }
@@ -201,7 +201,7 @@ serve (Keeper *keeper)
 
 /* Returns whether whoever started the lab is still there to hear it. */
 static gboolean
-report (int owner_fd, const GError *failure)
+report_start (int owner_fd, const GError *failure)
 {
   g_autoptr (GError) error = NULL;
 
@@ -237,12 +237,12 @@ inf_lab_keeper_run (const char *name, guint n_hosts, gboolean keep, const char *
   /* What a terminal sends to its programs must not end the lab before its owner has. */
   setsid ();
   fcntl (owner_fd, F_SETFD, FD_CLOEXEC);
-  started = block_signals (&keeper) && start (&keeper, name, n_hosts, share, outside, &error);
+  started = block_signals (&keeper) && start_lab (&keeper, name, n_hosts, share, outside, &error);
   if (!started && keeper.lock_fd >= 0)
-    stop (&keeper);
-  if (!report (owner_fd, error) && started)
+    stop_lab (&keeper);
+  if (!report_start (owner_fd, error) && started)
     {
-      stop (&keeper);
+      stop_lab (&keeper);
       started = FALSE;
     }
   if (started && keep)
@@ -254,7 +254,7 @@ inf_lab_keeper_run (const char *name, guint n_hosts, gboolean keep, const char *
     {
       serve (&keeper);
       if (keeper.machines)
-        stop (&keeper);
+        stop_lab (&keeper);
     }
   g_free (keeper.dir);
   return started ? 0 : 1;

@@ -20,7 +20,7 @@
 #define TAKEN_PATH "fetch-0.taken"
 
 static bool
-fail (const InfFetchOutput *output, InfTaskError *error)
+fail_to_write (const InfFetchOutput *output, InfTaskError *error)
 {
   return inf_task_error_set (error, INF_TASK_IO, "can't write %s: %s", output->path,
                              strerror (errno));
@@ -127,7 +127,7 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
     snprintf (output->stem, sizeof output->stem, "fetch-%d", task->rank);
   snprintf (output->path, sizeof output->path, "%s.jsonl", output->stem);
   if (task->rank == 0 && rename (TAKEN_PATH, output->path) < 0)
-    fail (output, error);
+    fail_to_write (output, error);
   output->fd
       = open (output->path,
               O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (task->rank == 0 ? 0 : O_TRUNC), 0666);
@@ -150,7 +150,7 @@ append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskErro
         continue;
       if (n < 0)
         {
-          fail (output, error);
+          fail_to_write (output, error);
           if (ftruncate (output->fd, (off_t)output->size_bytes) < 0)
             return false;
           return false;
@@ -236,7 +236,7 @@ inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError
     receive_lines (output, task, i, piece, error);
   free (piece);
   if (task->rank == 0 && error->status == INF_TASK_OK && rename (output->path, WHOLE_PATH) < 0)
-    fail (output, error);
+    fail_to_write (output, error);
   if (!inf_task_agree (task, error))
     return false;
   if (task->rank > 0)

@@ -163,7 +163,7 @@ add_big (Batcher *batcher, const char *digits, size_t n, bool negative)
 
 /* @found in quotes, cut short, with nothing in it that a terminal would act on. */
 static void
-describe (const char *found, const char *end, char *ret_text, size_t size)
+describe_found (const char *found, const char *end, char *ret_text, size_t size)
 {
   size_t at = 0;
   int shown = 0;
@@ -186,7 +186,7 @@ set_problem (InfIntegerParse *parse, const char *token, const char *end)
 {
   char found[120];
 
-  describe (token, end, found, sizeof found);
+  describe_found (token, end, found, sizeof found);
   snprintf (parse->problem, sizeof parse->problem, "expected an integer, found \"%s\"", found);
 }
 

@@ -307,8 +307,8 @@ on_done (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-ask (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments, const char *page,
-     const char *text)
+call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
+           const char *page, const char *text)
 {
   if (!proxy || self->cancellable)
     {
@@ -334,9 +334,9 @@ on_register_clicked (InfSignIn *self)
     return;
   if (gtk_switch_get_active (self->remember_new))
     self->secret = g_strdup (passphrase);
-  ask (self, inf_service_get_identity (self->service), "Register",
-       g_variant_new ("(ss)", gtk_editable_get_text (self->name), passphrase), "register",
-       _ ("Registering…"));
+  call_node (self, inf_service_get_identity (self->service), "Register",
+             g_variant_new ("(ss)", gtk_editable_get_text (self->name), passphrase), "register",
+             _ ("Registering…"));
 }
 
 static void
@@ -352,9 +352,9 @@ on_unlock_clicked (InfSignIn *self)
     g_variant_dict_insert (&options, "reclaim", "b", TRUE);
   if (gtk_switch_get_active (self->remember))
     self->secret = g_strdup (passphrase);
-  ask (self, inf_service_get_identity (self->service), "Unlock",
-       g_variant_new ("(s@a{sv})", passphrase, g_variant_dict_end (&options)), "unlock",
-       _ ("Signing in…"));
+  call_node (self, inf_service_get_identity (self->service), "Unlock",
+             g_variant_new ("(s@a{sv})", passphrase, g_variant_dict_end (&options)), "unlock",
+             _ ("Signing in…"));
 }
 
 static void
@@ -363,8 +363,8 @@ on_join_clicked (InfSignIn *self)
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
 
   if (invite)
-    ask (self, inf_service_get_node (self->service), "JoinGrid", g_variant_new ("(ss)", invite, ""),
-         "grid", _ ("Joining the grid…"));
+    call_node (self, inf_service_get_node (self->service), "JoinGrid",
+               g_variant_new ("(ss)", invite, ""), "grid", _ ("Joining the grid…"));
 }
 
 static void
@@ -373,8 +373,8 @@ on_found_clicked (InfSignIn *self)
   const char *name = gtk_editable_get_text (self->grid_name);
 
   if (*name)
-    ask (self, inf_service_get_node (self->service), "CreateGrid",
-         g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Founding the grid…"));
+    call_node (self, inf_service_get_node (self->service), "CreateGrid",
+               g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Founding the grid…"));
 }
 
 static void
@@ -421,8 +421,8 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
       return;
     }
   data = g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE);
-  ask (self, inf_service_get_identity (self->service), "Import",
-       g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…"));
+  call_node (self, inf_service_get_identity (self->service), "Import",
+             g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…"));
 }
 
 static void

@@ -171,7 +171,7 @@ has_refused (GError *error)
 }
 
 static void
-report (InfConversationList *self, GError *error)
+report_error (InfConversationList *self, GError *error)
 {
   if (has_refused (error))
     g_signal_emit (self, signals[FAILED], 0, error->message);
@@ -289,7 +289,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_chat1_call_close_finish (INF_DBUS_CHAT1 (source), result, &error))
-    report (self, error);
+    report_error (self, error);
 }
 
 /* Ends a room of this computer, for everybody. */

@@ -157,7 +157,7 @@ on_search_changed (InfLogView *self)
 }
 
 static void
-step (InfLogView *self, int direction)
+step_to_match (InfLogView *self, int direction)
 {
   if (!inf_log_search_is_set (self->matches))
     return;
@@ -169,13 +169,13 @@ step (InfLogView *self, int direction)
 static void
 on_next (InfLogView *self)
 {
-  step (self, 1);
+  step_to_match (self, 1);
 }
 
 static void
 on_previous (InfLogView *self)
 {
-  step (self, -1);
+  step_to_match (self, -1);
 }
 
 static void

@@ -26,7 +26,7 @@ is_plain (const char *component)
 }
 
 static gboolean
-fail (GError **error, int code, const char *name)
+fail_to_open (GError **error, int code, const char *name)
 {
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "%s: %s", name, g_strerror (code));
   return FALSE;
@@ -76,7 +76,7 @@ inf_foreign_file_open (const char *directory, const char *name, GError **error)
   fd = *directory && *name ? open_below (directory, name) : -1;
   if (fd < 0)
     {
-      fail (error, *directory && *name ? errno : EINVAL, shown);
+      fail_to_open (error, *directory && *name ? errno : EINVAL, shown);
       return NULL;
     }
   if (fstat (fd, &opened) != 0 || !S_ISREG (opened.st_mode))

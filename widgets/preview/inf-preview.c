@@ -141,7 +141,7 @@ describe_lines (InfPreview *self)
 }
 
 static char *
-describe (InfPreview *self)
+describe_file (InfPreview *self)
 {
   if (self->load->picture)
     /* Translators: width and height of a picture in pixels */
@@ -156,7 +156,7 @@ update_foot (InfPreview *self)
 {
   guint64 size_bytes = self->load ? inf_foreign_file_get_size (self->load->file) : 0;
   g_autofree char *size = inf_phrase_size (size_bytes);
-  g_autofree char *what = self->load ? describe (self) : NULL;
+  g_autofree char *what = self->load ? describe_file (self) : NULL;
   g_autofree char *text = what ? g_strdup_printf ("%s · %s", what, size) : g_strdup (size);
 
   gtk_widget_set_visible (self->foot, self->load != NULL);

@@ -98,7 +98,7 @@ judge (int error)
 }
 
 static void
-finish (TcpProbe *tcp_probe, InfSwimTcpProbe result)
+finish_probe (TcpProbe *tcp_probe, InfSwimTcpProbe result)
 {
   InfTcpProber *prober = tcp_probe->prober;
   const InfPeerId peer = tcp_probe->peer;
@@ -115,7 +115,7 @@ on_connected (int fd, GIOCondition condition, gpointer data)
   socklen_t size = sizeof error;
 
   getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &size);
-  finish (data, judge (error));
+  finish_probe (data, judge (error));
   return G_SOURCE_REMOVE;
 }
 
@@ -152,7 +152,7 @@ on_time_up (gpointer data)
 
   if (error == EINPROGRESS)
     return G_SOURCE_CONTINUE;
-  finish (tcp_probe, judge (error));
+  finish_probe (tcp_probe, judge (error));
   return G_SOURCE_REMOVE;
 }
 
@@ -179,5 +179,5 @@ inf_tcp_prober_start (InfTcpProber *prober, const InfPeerId *peer, const InfAddr
   g_ptr_array_add (prober->pending, tcp_probe);
   int error = try_once (tcp_probe);
   if (error != EINPROGRESS)
-    finish (tcp_probe, judge (error));
+    finish_probe (tcp_probe, judge (error));
 }

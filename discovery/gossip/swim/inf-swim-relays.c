@@ -94,7 +94,7 @@ inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request
 }
 
 static void
-answer (InfSwim *swim, const Relay *relay, InfProbeType type)
+answer_relay (InfSwim *swim, const Relay *relay, InfProbeType type)
 {
   InfPeer *requester = inf_roster_find (swim->roster, relay->requester);
 
@@ -115,7 +115,7 @@ inf_swim_relays_answered (InfSwim *swim, guint64 target)
       if (relay.target != target)
         continue;
       g_array_remove_index_fast (swim->relays, i);
-      answer (swim, &relay, INF_PROBE_ACK);
+      answer_relay (swim, &relay, INF_PROBE_ACK);
     }
 }
 
@@ -124,7 +124,7 @@ give_up (InfSwim *swim, const Relay *relay, InfPeer *target, gint64 now_us)
 {
   if (!relay->is_slow && swim->health.score < DOUBTFUL_SCORE)
     inf_swim_testify (swim, target, now_us);
-  answer (swim, relay, INF_PROBE_NACK);
+  answer_relay (swim, relay, INF_PROBE_NACK);
 }
 
 void

@@ -412,7 +412,7 @@ inf_swim_receive_digest (InfSwim *swim, InfPeer *sender, const InfDigest *digest
 
 /* Asks for what is wanted, as much as may be under way. */
 static void
-ask (InfSwim *swim, gint64 now_us)
+ask_for_wanted (InfSwim *swim, gint64 now_us)
 {
   g_autoptr (GArray) hints = g_array_new (FALSE, FALSE, sizeof (guint64));
   guint64 source;
@@ -439,7 +439,7 @@ ask (InfSwim *swim, gint64 now_us)
 void
 inf_swim_pump_wants (InfSwim *swim, gint64 now_us)
 {
-  ask (swim, now_us);
+  ask_for_wanted (swim, now_us);
   if (swim->sync->bulk_partner != 0 && swim->sync->bulk_us == G_MAXINT64
       && inf_want_list_get_size (swim->sync->wants) <= NEARLY_NONE)
     swim->sync->bulk_us = MAX (now_us, swim->sync->synced_us + BULK_GAP_US);

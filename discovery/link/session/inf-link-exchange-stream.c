@@ -66,8 +66,8 @@ tell_abandoned (InfLinkSession *session, gpointer data)
 }
 
 static void
-post (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exchange, GBytes *bytes,
-      const GError *error)
+post_notice (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exchange,
+             GBytes *bytes, const GError *error)
 {
   Notice *notice = g_new0 (Notice, 1);
 
@@ -80,7 +80,7 @@ post (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exchange,
 /* Both ends */
 
 static void
-hold (InfLinkSession *session, InfLinkExchange *exchange)
+hold_exchange (InfLinkSession *session, InfLinkExchange *exchange)
 {
   g_queue_push_tail (&session->exchanges, inf_link_exchange_ref (exchange));
 }
@@ -131,7 +131,7 @@ fail_exchange (InfLinkSession *session, InfLinkExchange *exchange, const GError 
   if (held->is_done)
     return;
   let_go (session, held);
-  post (session, held->is_own ? tell_finished : tell_abandoned, held, NULL, error);
+  post_notice (session, held->is_own ? tell_finished : tell_abandoned, held, NULL, error);
 }
 
 /* Calling end */
@@ -184,10 +184,10 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
   if (!is_alive || !session->mux)
     {
       error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the link broke");
-      post (session, tell_finished, exchange, NULL, error);
+      post_notice (session, tell_finished, exchange, NULL, error);
       return;
     }
-  hold (session, exchange);
+  hold_exchange (session, exchange);
   if (session->waiting_exchanges.length > 0 || !try_start (session, exchange))
     g_queue_push_tail (&session->waiting_exchanges, inf_link_exchange_ref (exchange));
 }
@@ -237,7 +237,7 @@ inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream, const 
 
   exchange->end.stream = stream;
   stream->owner = &exchange->end;
-  hold (session, exchange);
+  hold_exchange (session, exchange);
 }
 
 static void
@@ -251,7 +251,7 @@ refuse (InfLinkSession *session, InfLinkExchange *exchange, const GError *error)
 }
 
 static void
-answer (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply)
+send_reply (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply)
 {
   g_autoptr (GError) error = NULL;
   gsize size = g_bytes_get_size (reply);
@@ -286,7 +286,7 @@ answer_command (InfLinkSession *session, gpointer data, gboolean is_alive)
   if (is_alive && !given->exchange->is_done && given->error)
     refuse (session, given->exchange, given->error);
   else if (is_alive && !given->exchange->is_done)
-    answer (session, given->exchange, given->reply);
+    send_reply (session, given->exchange, given->reply);
   inf_link_exchange_unref (given->exchange);
   g_clear_pointer (&given->reply, g_bytes_unref);
   g_clear_error (&given->error);
@@ -370,7 +370,7 @@ inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange)
   g_autoptr (GBytes) bytes = take_bytes (session, exchange);
   if (!exchange->is_own)
     {
-      post (session, tell_call, exchange, bytes, NULL);
+      post_notice (session, tell_call, exchange, bytes, NULL);
       return;
     }
   g_autoptr (InfLinkExchange) held = inf_link_exchange_ref (exchange);
@@ -378,7 +378,7 @@ inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange)
   inf_link_mux_close (session->mux, held->end.stream);
   session->deferred_bytes += INF_LINK_FRAME_HEADER_BYTES;
   let_go (session, held);
-  post (session, tell_finished, held, bytes, NULL);
+  post_notice (session, tell_finished, held, bytes, NULL);
 }
 
 void

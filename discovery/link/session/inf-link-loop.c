@@ -344,7 +344,7 @@ inf_link_session_set_patience (InfLinkSession *session, int patience_ms)
 /* The first tick without a word since the last asks for one. So does a side that is being sent
  * much: on a slow line the sender's own pings wait behind its data, and it would hear nothing. */
 static void
-tick (InfLinkSession *session)
+check_for_life (InfLinkSession *session)
 {
   gboolean is_receiving = session->counter.in_bytes - session->in_bytes_at_tick >= READ_SIZE_BYTES;
   guint64 count;
@@ -374,7 +374,7 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
       read_connection (session);
     }
   else if (event->data.ptr == &tick_tag)
-    tick (session);
+    check_for_life (session);
   else if (event->data.ptr == &wake_tag)
     {
       if (!inf_link_session_run_commands (session))
@@ -422,7 +422,7 @@ add_to_set (InfLinkSession *session, int fd, guint32 events, gpointer tag)
 }
 
 static void
-start (InfLinkSession *session)
+set_up_loop (InfLinkSession *session)
 {
   const struct timespec tick = { .tv_sec = TICK_MS / 1000, .tv_nsec = TICK_MS % 1000 * 1000000 };
   const struct itimerspec ticks = { .it_interval = tick, .it_value = tick };
@@ -502,7 +502,7 @@ inf_link_loop_free (InfLinkSession *session)
 void
 inf_link_loop (InfLinkSession *session)
 {
-  start (session);
+  set_up_loop (session);
   take_early_data (session);
   while (!session->error)
     run_round (session);

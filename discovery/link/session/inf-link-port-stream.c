@@ -71,7 +71,7 @@ tell_channel (InfLinkSession *session, gpointer data)
 }
 
 static void
-post (InfLinkSession *session, InfLinkEventFunc func, InfLinkPort *port, const GError *error)
+post_notice (InfLinkSession *session, InfLinkEventFunc func, InfLinkPort *port, const GError *error)
 {
   Notice *notice = g_new0 (Notice, 1);
 
@@ -83,13 +83,13 @@ post (InfLinkSession *session, InfLinkEventFunc func, InfLinkPort *port, const G
 void
 inf_link_port_post_opened (InfLinkSession *session, InfLinkPort *port, const GError *error)
 {
-  post (session, tell_opened, port, error);
+  post_notice (session, tell_opened, port, error);
 }
 
 void
 inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port)
 {
-  post (session, tell_closed, port, NULL);
+  post_notice (session, tell_closed, port, NULL);
 }
 
 /* Beginning and end */
@@ -259,7 +259,7 @@ inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfL
 
   port->header = g_bytes_ref (open->header);
   inf_link_port_hold (session, port, stream);
-  post (session, tell_channel, port, NULL);
+  post_notice (session, tell_channel, port, NULL);
 }
 
 void

@@ -42,7 +42,7 @@ answer_question (InfLinkSession *session, gpointer data)
 }
 
 static gboolean
-ask (InfLinkSession *session, Question *question)
+ask_main_context (InfLinkSession *session, Question *question)
 {
   gint64 deadline_us = g_get_monotonic_time () + INF_LINK_HANDSHAKE_MS * G_GINT64_CONSTANT (1000);
   gboolean is_waiting = TRUE;
@@ -67,7 +67,7 @@ inf_link_session_ask_authorize (InfLinkSession *session, const InfPublicKey *key
 
   question->key = *key;
   question->credential = g_bytes_ref (certificate);
-  return ask (session, question);
+  return ask_main_context (session, question);
 }
 
 gboolean
@@ -77,5 +77,5 @@ inf_link_session_ask_enrol (InfLinkSession *session, GBytes *secret)
 
   question->is_enrolment = TRUE;
   question->credential = g_bytes_ref (secret);
-  return ask (session, question);
+  return ask_main_context (session, question);
 }

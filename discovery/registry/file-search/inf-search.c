@@ -152,7 +152,7 @@ inf_search_take_answer (InfSearch *search, const InfPeerId *from, GPtrArray *fou
 }
 
 static void
-ask (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
+ask_silent_peers (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
 {
   guint n_listening = 0;
 
@@ -206,7 +206,7 @@ inf_search_go_on (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is
       if (is_waiting (search) && has_time)
         {
           if (now_us >= search->next_us)
-            ask (search, now_us, to, ret_is_multicast);
+            ask_silent_peers (search, now_us, to, ret_is_multicast);
           return TRUE;
         }
       if (search->known == all)

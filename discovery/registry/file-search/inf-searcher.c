@@ -139,7 +139,7 @@ on_search_timer (gpointer data)
 }
 
 static void
-answer (InfSearcher *self, const InfPeerId *from, GBytes *message)
+answer_question (InfSearcher *self, const InfPeerId *from, GBytes *message)
 {
   guint64 number;
   gboolean has_more;
@@ -178,7 +178,7 @@ on_message (const InfPeerId *from, GBytes *message, gpointer data)
   if (!inf_wire_peek_kind (g_bytes_get_data (message, NULL), g_bytes_get_size (message), &kind))
     return;
   if (kind == INF_KIND_SEARCH)
-    answer (data, from, message);
+    answer_question (data, from, message);
   else if (kind == INF_KIND_FINDINGS)
     take_answer (data, from, message);
 }

@@ -45,7 +45,7 @@
 #define SYN_RETRIES 2
 
 static gboolean
-fail (GError **error, const char *what)
+fail_with_errno (GError **error, const char *what)
 {
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
                g_strerror (errno));
@@ -72,7 +72,7 @@ open_packet_socket (GError **error)
   if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
       && setsockopt (fd, IPPROTO_IP, IP_HDRINCL, &one, sizeof one) == 0)
     return fd;
-  fail (error, "raw socket");
+  fail_with_errno (error, "raw socket");
   if (fd >= 0)
     close (fd);
   return -1;
@@ -118,7 +118,7 @@ order_socket (InfJobNetwork *network, GError **error)
   if (made >= 0)
     return made;
   errno = -made;
-  fail (error, "socket");
+  fail_with_errno (error, "socket");
   return -1;
 }
 
@@ -128,7 +128,7 @@ start_making_sockets (InfJobNetwork *network, GError **error)
   int fds[2];
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
-    return fail (error, "socket pair");
+    return fail_with_errno (error, "socket pair");
   GThread *thread = g_thread_try_new ("sockets", make_sockets, GINT_TO_POINTER (fds[1]), error);
   if (!thread)
     return FALSE;
@@ -180,9 +180,9 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   if (!netlink || !inf_netlink_set_up (netlink, "lo", error))
     ok = FALSE;
   else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
-    fail (error, "network namespace");
+    fail_with_errno (error, "network namespace");
   else if (set_up_outside (network, inside_fd, error))
-    ok = setns (inside_fd, CLONE_NEWNET) == 0 || fail (error, "network namespace");
+    ok = setns (inside_fd, CLONE_NEWNET) == 0 || fail_with_errno (error, "network namespace");
   if (inside_fd >= 0)
     close (inside_fd);
   return ok && inf_netlink_set_up (netlink, INSIDE, error)
@@ -269,7 +269,7 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
   if (bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
       && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS))
     return fd;
-  fail (error, "connecting to a job's port");
+  fail_with_errno (error, "connecting to a job's port");
   close (fd);
   return -1;
 }
@@ -288,5 +288,5 @@ inf_job_network_connected (int fd, GError **error)
 
   if (getsockopt (fd, SOL_SOCKET, SO_ERROR, &errno, &length) == 0 && errno == 0)
     return TRUE;
-  return fail (error, "connecting to a job's port");
+  return fail_with_errno (error, "connecting to a job's port");
 }

@@ -12,7 +12,7 @@
 #define JOB_UID 1000
 
 static gboolean
-fail (GError **error, const char *what)
+fail_with_errno (GError **error, const char *what)
 {
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
                g_strerror (errno));
@@ -27,7 +27,7 @@ write_map (const char *path, guint inside, guint outside, GError **error)
   gboolean ok = fd >= 0 && write (fd, text, strlen (text)) > 0;
 
   if (!ok)
-    fail (error, path);
+    fail_with_errno (error, path);
   if (fd >= 0)
     close (fd);
   return ok;
@@ -52,11 +52,11 @@ inf_namespaces_enter (GError **error)
   int fd;
 
   if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
-    return fail (error, "new namespaces");
+    return fail_with_errno (error, "new namespaces");
   fd = open ("/proc/self/setgroups", O_WRONLY | O_CLOEXEC);
   ok = fd >= 0 && write (fd, "deny", 4) == 4;
   if (!ok)
-    fail (error, "/proc/self/setgroups");
+    fail_with_errno (error, "/proc/self/setgroups");
   if (fd >= 0)
     close (fd);
   return ok && write_map ("/proc/self/uid_map", JOB_UID, uid, error)
@@ -81,5 +81,5 @@ inf_namespaces_drop_capabilities (guint32 kept, GError **error)
 
   if (prctl (PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall (SYS_capset, &header, left) == 0)
     return TRUE;
-  return fail (error, "dropping capabilities");
+  return fail_with_errno (error, "dropping capabilities");
 }

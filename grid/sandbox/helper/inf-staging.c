@@ -90,7 +90,7 @@ open_sources (Sources *staging, GError **error)
 }
 
 static gboolean
-fail (GError **error, const char *what, const char *path)
+fail_with_errno (GError **error, const char *what, const char *path)
 {
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s %s: %s", what, path,
                g_strerror (errno));
@@ -104,21 +104,21 @@ mount_one (int fd, const char *target, GError **error)
   struct stat info;
 
   if (fstat (fd, &info) < 0)
-    return fail (error, "examining", target);
+    return fail_with_errno (error, "examining", target);
   if (S_ISDIR (info.st_mode))
     {
       if (mkdir (target, 0755) < 0)
-        return fail (error, "making", target);
+        return fail_with_errno (error, "making", target);
     }
   else
     {
       int made = open (target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
       if (made < 0)
-        return fail (error, "making", target);
+        return fail_with_errno (error, "making", target);
       close (made);
     }
   if (mount (source, target, NULL, MS_BIND | MS_REC, NULL) < 0)
-    return fail (error, "binding", target);
+    return fail_with_errno (error, "binding", target);
   return TRUE;
 }
 
@@ -161,7 +161,7 @@ write_files (Sources *staging, GError **error)
         return FALSE;
     }
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
-    return fail (error, "making", INF_STAGING_DIR "/etc");
+    return fail_with_errno (error, "making", INF_STAGING_DIR "/etc");
   return write_text (INF_STAGING_DIR "/etc/passwd", "job:x:1000:1000:job:/tmp:/bin/bash\n", error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
@@ -176,7 +176,7 @@ write_filter (gboolean memory_is_accounted, GError **error)
   int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
   if (fd < 0)
-    return fail (error, "making", INF_STAGING_SECCOMP);
+    return fail_with_errno (error, "making", INF_STAGING_SECCOMP);
   gboolean written = inf_seccomp_write (fd, memory_is_accounted, error);
   close (fd);
   return written;
@@ -194,7 +194,7 @@ bind_sources (Sources *staging, GError **error)
       && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_FOLDER_PROGRAM, error))
     return FALSE;
   if (mkdir (INF_STAGING_SHARED, 0755) < 0)
-    return fail (error, "making", INF_STAGING_SHARED);
+    return fail_with_errno (error, "making", INF_STAGING_SHARED);
   for (guint i = 3; i < staging->fds->len; i++)
     {
       g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
@@ -215,7 +215,7 @@ mount_scratch (const InfSandboxLimits *limits, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
     if (mkdir (scratch_dirs[i], 0755) < 0
         || mount ("scratch", scratch_dirs[i], "tmpfs", MS_NOSUID | MS_NODEV, options) < 0)
-      return fail (error, "mounting", scratch_dirs[i]);
+      return fail_with_errno (error, "mounting", scratch_dirs[i]);
   return TRUE;
 }
 
@@ -257,11 +257,11 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
 
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return fail (error, "making private", "/");
+    return fail_with_errno (error, "making private", "/");
   if (!open_sources (&staging, error))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
-    return fail (error, "mounting", INF_STAGING_DIR);
+    return fail_with_errno (error, "mounting", INF_STAGING_DIR);
   return bind_sources (&staging, error) && write_files (&staging, error)
          && mount_scratch (&config->limits, error) && write_filter (memory_is_accounted, error);
 }

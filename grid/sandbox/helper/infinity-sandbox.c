@@ -58,7 +58,7 @@ report_failure (int control_fd, const char *reason)
 }
 
 static gboolean
-fail (GError **error, const char *what)
+fail_with_errno (GError **error, const char *what)
 {
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
                g_strerror (errno));
@@ -76,7 +76,7 @@ isolate (Keeper *keeper, GError **error)
     return inf_namespaces_enter (error) && inf_staging_mount (keeper->config, accounted, error);
   /* Mounted while the job directory can still be reached, then seen in the next namespace too. */
   if (unshare (CLONE_NEWNS) < 0)
-    return fail (error, "new mount namespace");
+    return fail_with_errno (error, "new mount namespace");
   return inf_staging_mount (keeper->config, accounted, error)
          && inf_lease_uid_drop (&keeper->lease_uid, error) && inf_namespaces_enter (error);
 }
@@ -167,7 +167,7 @@ take_user (Keeper *keeper, GError **error)
   if (!keeper->drops_user)
     return TRUE;
   if (stat (keeper->config->job_dir, &info) < 0)
-    return fail (error, keeper->config->job_dir);
+    return fail_with_errno (error, keeper->config->job_dir);
   keeper->owner_uid = info.st_uid;
   keeper->owner_gid = info.st_gid;
   if (!inf_lease_uid_take (&keeper->lease_uid, error))
