@@ -1,3 +1,5 @@
+fs = import('fs')
+
 # The environment of every test: criticals are fatal, and nothing of the user's is touched.
 test_env = environment({
   'G_DEBUG': 'fatal-criticals',

@@ -3,10 +3,11 @@ cli_test_lib = static_library('inf-cli-test', 'inf-cli-run.c', 'inf-fake-node.c'
   dependencies: cli_dep)
 cli_test_dep = declare_dependency(link_with: cli_test_lib, dependencies: cli_dep)
 
-foreach name : ['inf-completion', 'inf-exit', 'inf-grid-picture', 'inf-hours-text', 'inf-job-request', 'inf-line-editor',
-                'inf-progress', 'inf-quantity', 'inf-table', 'inf-text', 'infinity-manual']
+foreach path : ['inf-completion', 'inf-exit', 'inf-grid-picture', 'inf-hours-text', 'inf-progress', 'inf-quantity',
+    'inf-table', 'inf-text', 'infinity-manual', 'chat/inf-line-editor', 'job/inf-job-request']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: cli_test_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: cli_test_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 

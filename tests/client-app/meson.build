@@ -1,16 +1,18 @@
 # without a display
-foreach name : ['inf-cause-words', 'inf-credit-words', 'inf-file-words', 'inf-job-facts',
-                'inf-job-words', 'inf-plan-words', 'inf-program-offers', 'inf-result-words',
-                'inf-size-text', 'inf-spending', 'inf-submission', 'inf-task-reports']
+foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-words',
+    'jobs/inf-cause-words', 'jobs/inf-job-facts', 'jobs/inf-job-words', 'results/inf-result-words',
+    'submit/inf-plan-words', 'submit/inf-program-offers', 'submit/inf-size-text', 'submit/inf-submission']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: client_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
 # against a service on a socket, still without a display
-foreach name : ['inf-job-list']
+foreach path : ['jobs/inf-job-list']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: [client_dep, gui_test_dep]),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: [client_dep, gui_test_dep]),
     suite: 'dbus', protocol: 'tap', env: test_env, timeout: 60)
 endforeach
 
@@ -24,12 +26,13 @@ client_gui_env = gui_env
 client_gui_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets' / 'apps')
 
 if xvfb_run.found()
-  foreach name : ['inf-client-chat', 'inf-client-credits', 'inf-client-dialogs', 'inf-client-files',
-                  'inf-job-page', 'inf-client-jobs', 'inf-client-keyboard', 'inf-client-results', 'inf-client-submit',
-                  'inf-client-window']
+  foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
+      'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',
+      'results/inf-client-results', 'submit/inf-client-submit']
+    name = fs.name(path)
     test(name, xvfb_run,
       args: [gui_command,
-        executable('test-' + name, 'test-' + name + '.c', dependencies: client_test_dep)],
+        executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_test_dep)],
       suite: 'gui', protocol: 'tap', env: client_gui_env, depends: app_schemas, timeout: 180)
   endforeach
 endif

@@ -7,15 +7,18 @@ test('containment', find_program('python3'), args: [files('test-containment.py')
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
   suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_tee])
 
-foreach name : ['inf-bus', 'inf-connection', 'inf-disk-watch', 'inf-earnings', 'inf-history', 'inf-machine', 'inf-machine-claim',
-                'inf-owner-rules', 'inf-peer-news', 'inf-request-book', 'inf-sensors', 'inf-service-stack', 'inf-session', 'inf-settings', 'inf-web-key', 'inf-web-routes']
+foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-news',
+    'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
+    'owner/inf-request-book', 'owner/inf-sensors', 'session/inf-disk-watch', 'session/inf-service-stack',
+    'session/inf-session', 'usage/inf-earnings', 'usage/inf-history']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: daemon_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: daemon_dep),
     suite: ['unit', name == 'inf-machine-claim' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
 
 test('inf-result-writer',
-  executable('test-inf-result-writer', 'test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
+  executable('test-inf-result-writer', 'session/test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
 # the node over HTTP, called by programs and by a browser
@@ -30,10 +33,12 @@ node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: da
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
 node_env.set('INFINITY_DATA_DIR', meson.project_build_root())
-foreach name : ['inf-bus-credits', 'inf-bus-files', 'inf-bus-host', 'inf-bus-identity', 'inf-bus-jobs', 'inf-bus-resources', 'inf-bus-results']
+foreach path : ['bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host', 'bus/inf-bus-identity',
+    'bus/inf-bus-jobs', 'bus/inf-bus-resources', 'bus/inf-bus-results']
+  name = fs.name(path)
   few = name in ['inf-bus-host', 'inf-bus-results'] ? ['namespaces'] : []
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', link_with: node_fixture,
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: node_fixture,
       dependencies: daemon_dep),
     suite: ['dbus'] + few,
     protocol: 'tap', env: node_env, timeout: 60,

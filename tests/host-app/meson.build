@@ -1,7 +1,8 @@
 # without a display
-foreach name : ['inf-host-words', 'inf-hours']
+foreach path : ['inf-host-words', 'sharing/inf-hours']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: host_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: host_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 

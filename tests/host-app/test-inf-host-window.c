@@ -288,6 +288,28 @@ test_rules_are_shown_and_set (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
+test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
+{
+  static const char *const rows[][2] = {
+    { "Upload in MiB/s", "Host1.SetPolicy ({'upload-rate': <uint64 2097152>},)" },
+    { "Download in MiB/s", "Host1.SetPolicy ({'download-rate': <uint64 2097152>},)" },
+    { "GiB a Month", "Host1.SetPolicy ({'monthly-bytes': <uint64 2147483648>},)" },
+  };
+
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open_page (fixture, "sharing");
+  for (guint i = 0; i < G_N_ELEMENTS (rows); i++)
+    {
+      GtkWidget *title = inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, rows[i][0]);
+      GtkWidget *row = gtk_widget_get_ancestor (title, ADW_TYPE_ACTION_ROW);
+
+      gtk_spin_button_set_value (
+          GTK_SPIN_BUTTON (inf_gui_test_find (row, GTK_TYPE_SPIN_BUTTON, NULL)), 2);
+      INF_GUI_WAIT (inf_host_fixture_was_called (fixture, rows[i][1]));
+    }
+}
+
+static void
 test_whom_jobs_may_reach (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *names, *choice;
@@ -362,6 +384,7 @@ main (int argc, char **argv)
   ADD ("peers-on-their-way", test_peers_on_their_way);
   ADD ("peers-that-can-not-be-had", test_peers_that_can_not_be_had);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
+  ADD ("traffic-is-limited", test_traffic_is_limited);
   ADD ("whom-jobs-may-reach", test_whom_jobs_may_reach);
   ADD ("a-refused-rule-goes-back", test_a_refused_rule_goes_back);
   ADD ("survives-a-restart-of-the-service", test_survives_a_restart_of_the_service);

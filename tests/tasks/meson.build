@@ -1,22 +1,23 @@
 unit_tests = {
-  'inf-block-reader': tasks_pure_dep,
-  'inf-decimal': tasks_pure_dep,
-  'inf-fetch-list': tasks_fetch_dep,
-  'inf-fetch-options': tasks_fetch_dep,
-  'inf-http-head': tasks_fetch_dep,
-  'inf-integer-options': tasks_pure_dep,
-  'inf-integer-parser': tasks_pure_dep,
   'inf-json-text': tasks_pure_dep,
   'inf-output-file': tasks_pure_dep,
-  'inf-ping-report': tasks_pure_dep,
-  'inf-ping-schedule': tasks_pure_dep,
-  'inf-product': tasks_pure_dep,
-  'inf-robots': tasks_fetch_dep,
-  'inf-sum': tasks_pure_dep,
+  'fetch/inf-fetch-list': tasks_fetch_dep,
+  'fetch/inf-fetch-options': tasks_fetch_dep,
+  'fetch/inf-http-head': tasks_fetch_dep,
+  'fetch/inf-robots': tasks_fetch_dep,
+  'integers/inf-block-reader': tasks_pure_dep,
+  'integers/inf-decimal': tasks_pure_dep,
+  'integers/inf-integer-options': tasks_pure_dep,
+  'integers/inf-integer-parser': tasks_pure_dep,
+  'integers/inf-product': tasks_pure_dep,
+  'integers/inf-sum': tasks_pure_dep,
+  'ping/inf-ping-report': tasks_pure_dep,
+  'ping/inf-ping-schedule': tasks_pure_dep,
 }
-foreach name, dep : unit_tests
+foreach path, dep : unit_tests
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: [glib_dep, dep]),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: [glib_dep, dep]),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 

@@ -42,7 +42,7 @@ def start_container(lab, name, port, token):
     run(["docker", "run", "-d", "--name", name, "--hostname", name, "--security-opt", "seccomp=unconfined",
          "--security-opt", "systempaths=unconfined", "--security-opt", "apparmor=unconfined",
          "-p", f"{port}:{port}", "-p", f"{port}:{port}/udp", "-v", f"{name}:/var/lib/infinity",
-         "-v", f"{defaults}:/etc/infinity/defaults.ini:ro", "--cpus", "1", "--memory", "1g",
+         "-v", f"{defaults}:/etc/infinity/defaults.ini:ro", "--cpus", "1", "--memory", "1g", "--device", "/dev/fuse",
          "-e", f"INFINITY_INVITE={token}", "localhost/infinity"])
 
 

@@ -1,8 +1,10 @@
 # without a display
-foreach name : ['inf-axis', 'inf-chat-words', 'inf-conversation', 'inf-credits-counter', 'inf-log-cleaner', 'inf-log-lines', 'inf-log-search',
-    'inf-phrases', 'inf-preview-kind', 'inf-row-index', 'inf-series']
+foreach path : ['inf-credits-counter', 'inf-phrases', 'chat/inf-chat-words', 'chat/inf-conversation',
+    'log/inf-log-cleaner', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
+    'preview/inf-preview-kind', 'preview/inf-row-index']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: widgets_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: widgets_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
@@ -26,9 +28,11 @@ gui_env.set('DBUS_SESSION_BUS_ADDRESS', 'unix:path=/nonexistent')
 gui_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found()
-  foreach name : ['inf-log-view', 'inf-preview', 'inf-service', 'inf-sign-in', 'inf-spinner']
+  foreach path : ['inf-spinner', '../client/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
+      'preview/inf-preview']
+    name = fs.name(path)
     test(name, xvfb_run,
-      args: [gui_command, executable('test-' + name, 'test-' + name + '.c', dependencies: gui_test_dep)],
+      args: [gui_command, executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: gui_test_dep)],
       suite: 'gui', protocol: 'tap', env: gui_env, timeout: 60)
   endforeach
 endif

@@ -1,12 +1,15 @@
-foreach name : ['inf-fetch-plan', 'inf-object-stream', 'inf-owner-files', 'inf-store', 'inf-swarm-plan', 'inf-traffic']
+foreach path : ['inf-fetch-plan', 'inf-object-stream', 'inf-owner-files', 'inf-store', 'inf-traffic',
+    'swarm/inf-swarm-plan']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: files_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: files_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-foreach name : ['inf-files', 'inf-swarm', 'inf-transfer-queue']
+foreach path : ['inf-files', 'inf-transfer-queue', 'swarm/inf-swarm']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c',
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
       link_with: link_fixture, dependencies: [files_dep, ssh_dep]),
     suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)
 endforeach

@@ -1,39 +1,15 @@
 fake_net = static_library('fake-net', 'fake-net.c', 'fake-peers.c', dependencies: gossip_dep)
 
-foreach name : [
-  'inf-accusation',
-  'inf-address',
-  'inf-coordinate',
-  'inf-datagram-seal',
-  'inf-digest-message',
-  'inf-evidence',
-  'inf-gossip',
-  'inf-gossip-core',
-  'inf-gossip-memory',
-  'inf-gossip-state',
-  'inf-tcp-prober',
-  'inf-local-health',
-  'inf-probe-message',
-  'inf-probe-schedule',
-  'inf-heartbeat',
-  'inf-observed',
-  'inf-record',
-  'inf-roster',
-  'inf-rtt',
-  'inf-rumour-queue',
-  'inf-source-limiter',
-  'inf-suspicion',
-  'inf-swim',
-  'inf-swim-bootstrap',
-  'inf-swim-messages',
-  'inf-swim-sync',
-  'inf-want-list',
-  'inf-swim-probes',
-  'inf-swim-self',
-  'inf-swim-suspects',
-]
+foreach path : ['inf-gossip', 'inf-gossip-core', 'inf-gossip-memory', 'inf-gossip-state', 'message/inf-accusation',
+    'message/inf-address', 'message/inf-coordinate', 'message/inf-datagram-seal', 'message/inf-digest-message',
+    'message/inf-heartbeat', 'message/inf-probe-message', 'message/inf-record', 'socket/inf-source-limiter',
+    'socket/inf-tcp-prober', 'swim/inf-evidence', 'swim/inf-local-health', 'swim/inf-observed',
+    'swim/inf-probe-schedule', 'swim/inf-roster', 'swim/inf-rtt', 'swim/inf-rumour-queue', 'swim/inf-suspicion',
+    'swim/inf-swim', 'swim/inf-swim-bootstrap', 'swim/inf-swim-messages', 'swim/inf-swim-probes',
+    'swim/inf-swim-self', 'swim/inf-swim-suspects', 'swim/inf-swim-sync', 'swim/inf-want-list']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', link_with: fake_net,
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: fake_net,
       dependencies: gossip_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach

@@ -1,10 +1,11 @@
 link_fixture = static_library('link-fixture', 'link-fixture.c',
   dependencies: [link_dep, ssh_dep])
 
-foreach name : ['inf-link-mux', 'inf-links-call', 'inf-links-channel', 'inf-links-handshake',
-  'inf-links-hostile']
+foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'inf-links-hostile',
+    'mux/inf-link-mux']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c',
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
       link_with: [link_fixture, fake_disk], dependencies: [link_dep, ssh_dep]),
     suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
 endforeach

@@ -1,11 +1,7 @@
-foreach name : [
-  'inf-registration',
-  'inf-registry-grid',
-  'inf-resource-table',
-  'inf-search',
-  'inf-election',
-]
+foreach path : ['inf-election', 'inf-registration', 'inf-registry-grid', 'inf-resource-table',
+    'file-search/inf-search']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: registry_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: registry_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach

@@ -1,6 +1,7 @@
-foreach name : ['inf-job-log', 'inf-job-stager', 'inf-job-stdin', 'inf-plan', 'inf-schedule']
+foreach path : ['inf-job-log', 'inf-job-stager', 'inf-job-stdin', 'plan/inf-plan', 'plan/inf-schedule']
+  name = fs.name(path)
   test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: grid_submit_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_submit_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 

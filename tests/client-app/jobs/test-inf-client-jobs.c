@@ -254,6 +254,20 @@ test_cancel_asks (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_an_ended_job_is_removed (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  open_jobs (fixture);
+  select_job (fixture, "product of primes");
+  activate (fixture, "jobs.remove");
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Remove"));
+  inf_gui_test_click (dialog, "_Remove");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Remove ('job"));
+}
+
+static void
 test_a_refusal_to_cancel_is_told (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
@@ -471,6 +485,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/client-jobs/time-goes-on-in-the-same-rows",
                    test_time_goes_on_in_the_same_rows);
   INF_CLIENT_TEST ("/client-jobs/cancel-asks", test_cancel_asks);
+  INF_CLIENT_TEST ("/client-jobs/an-ended-job-is-removed", test_an_ended_job_is_removed);
   INF_CLIENT_TEST ("/client-jobs/a-refusal-to-cancel-is-told", test_a_refusal_to_cancel_is_told);
   INF_CLIENT_TEST ("/client-jobs/runs-again", test_runs_again);
   INF_CLIENT_TEST ("/client-jobs/duplicates-into-a-submission", test_duplicates_into_a_submission);

@@ -148,6 +148,22 @@ test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer
 }
 
 static void
+test_a_result_is_removed (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  open_results (fixture);
+  show (fixture, "taskmult-1");
+  gtk_widget_activate_action (
+      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "More to do with this result"),
+      "result.remove", NULL);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Remove"));
+  inf_gui_test_click (dialog, "_Remove");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Results1.Remove ('taskmult-1'"));
+}
+
+static void
 test_a_result_is_checked_and_previewed (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
@@ -461,6 +477,7 @@ main (int argc, char **argv)
   ADD ("while-they-load", test_while_they_load);
   ADD ("a-problem-is-told-and-tried-again", test_a_problem_is_told_and_tried_again);
   ADD ("a-result-is-checked-and-previewed", test_a_result_is_checked_and_previewed);
+  ADD ("a-result-is-removed", test_a_result_is_removed);
   ADD ("pings-are-a-matrix", test_pings_are_a_matrix);
   ADD ("requests-are-a-plot", test_requests_are_a_plot_and_failures_a_table);
   ADD ("checking-shows-and-is-done-again", test_checking_shows_and_is_done_again);

@@ -141,6 +141,19 @@ test_one_that_was_cancelled (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_a_result_is_kept_at_the_second_try (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Keep Result"));
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'name': <'heat-flow'>, 'state': <'failed'>, 'unkept': <'the disk is full'>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Keep Result"));
+  inf_gui_test_click (fixture->root, "_Keep Result");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Keep ('" RUNNING));
+}
+
+static void
 test_one_that_is_not_known (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
@@ -246,6 +259,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/one-that-was-cancelled", test_one_that_was_cancelled);
   INF_CLIENT_TEST ("/job-page/one-that-is-not-known", test_one_that_is_not_known);
   INF_CLIENT_TEST ("/job-page/cancel-asks-and-goes-back", test_cancel_asks_and_goes_back);
+  INF_CLIENT_TEST ("/job-page/keep-result", test_a_result_is_kept_at_the_second_try);
   INF_CLIENT_TEST ("/job-page/the-log-survives-a-restart", test_the_log_survives_a_restart);
   INF_CLIENT_TEST ("/job-page/files-are-seen-and-saved", test_files_are_seen_and_saved);
   return g_test_run ();
