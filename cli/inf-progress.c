@@ -12,6 +12,8 @@
 
 #define BAR_CELLS 20
 #define DEFAULT_WIDTH 80
+/* What holds a job up has seconds or bytes in it, which change all the time. */
+#define HELD_UP_AGAIN_US G_TIME_SPAN_MINUTE
 
 struct _InfProgress
 {
@@ -19,6 +21,7 @@ struct _InfProgress
   gboolean is_drawn;
   GVariant *job;
   char *last_line;
+  gint64 held_up_us; /* when that line was printed, if it says what holds the job up; else 0 */
 };
 
 /**
@@ -77,6 +80,15 @@ format_spent (GVariant *job)
   return g_strdup_printf ("  %s credits", credits);
 }
 
+static gboolean
+is_held_up (GVariant *job)
+{
+  gboolean is_so = FALSE;
+
+  g_variant_lookup (job, "held-up", "b", &is_so);
+  return is_so;
+}
+
 /* Why it waits, or else what the program says. */
 static const char *
 choose_words (GVariant *job)
@@ -129,13 +141,10 @@ char *
 inf_progress_render_line (GVariant *job)
 {
   GString *line = g_string_new (lookup_text (job, "state"));
-  const char *reason = lookup_text (job, "reason");
+  const char *reason = lookup_text (job, is_held_up (job) ? "progress-text" : "reason");
   double fraction = lookup_fraction (job);
-  gboolean is_held_up = FALSE;
   guint32 attempt = 1;
 
-  if (g_variant_lookup (job, "held-up", "b", &is_held_up) && is_held_up)
-    reason = lookup_text (job, "progress-text");
   g_variant_lookup (job, "attempt", "u", &attempt);
   if (attempt > 1)
     g_string_append_printf (line, " (attempt %u)", attempt);
@@ -165,9 +174,13 @@ static void
 print_line (InfProgress *progress)
 {
   g_autofree char *line = inf_progress_render_line (progress->job);
+  gint64 held_up_us = is_held_up (progress->job) ? g_get_monotonic_time () : 0;
 
-  if (g_strcmp0 (line, progress->last_line) == 0)
+  if (g_strcmp0 (line, progress->last_line) == 0
+      || (held_up_us && progress->held_up_us
+          && held_up_us - progress->held_up_us < HELD_UP_AGAIN_US))
     return;
+  progress->held_up_us = held_up_us;
   inf_terminal_message ("%s", line);
   g_free (progress->last_line);
   progress->last_line = g_steal_pointer (&line);

@@ -114,11 +114,13 @@ opening_free (gpointer data)
   g_free (opening);
 }
 
-/* Few clients hash what they get, so the store does, at a file's first use since the start. */
-static void
-open_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
+/* Few clients hash what they get, so the store does, at a file's first use since the start. That
+ * can take minutes, so not in GLib's pool, which jobs need. */
+static gpointer
+open_in_thread (gpointer data)
 {
-  Opening *opening = data;
+  g_autoptr (GTask) task = data;
+  Opening *opening = g_task_get_task_data (task);
   GError *error = NULL;
   int fd = inf_store_open_object (opening->store, &opening->id, &opening->size_bytes, &error);
 
@@ -126,6 +128,7 @@ open_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *cance
     g_task_return_int (task, fd);
   else
     g_task_return_error (task, error);
+  return NULL;
 }
 
 static void
@@ -144,14 +147,14 @@ on_opened (GObject *source, GAsyncResult *result, gpointer call)
 static void
 answer_bytes (InfHttpCall *call, InfNode *node, const InfKeptFile *file)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_opened, call);
+  GTask *task = g_task_new (NULL, NULL, on_opened, call);
   Opening *opening = g_new0 (Opening, 1);
 
   opening->store = inf_store_ref (inf_node_get_store (node));
   opening->id = file->id;
   opening->name = g_strdup (file->name);
   g_task_set_task_data (task, opening, opening_free);
-  g_task_run_in_thread (task, open_in_thread);
+  g_thread_unref (g_thread_new ("open", open_in_thread, task));
 }
 
 /* Where others have what this node lacks */

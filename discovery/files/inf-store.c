@@ -616,7 +616,7 @@ inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError
  * @ret_id: (out): the object; left alone on failure
  * @ret_size_bytes: (out) (optional): its length
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID for anything but a regular file,
- *   #INF_ERROR_CANCELLED by @copy, #INF_ERROR_FAILED
+ *   #INF_ERROR_TOO_LARGE without room, #INF_ERROR_CANCELLED by @copy, #INF_ERROR_FAILED
  *
  * The object is pinned for the caller.
  */

@@ -36,6 +36,8 @@ compare_peers (gconstpointer a, gconstpointer b, gpointer data)
   const InfResource *one = a, *other = b;
   int order = inf_peer_id_compare (&one->peer, &other->peer);
 
+  if (order == 0)
+    order = strcmp (one->address, other->address);
   return order != 0 ? order : compare_ids (a, b, data);
 }
 
@@ -180,7 +182,7 @@ inf_resource_table_take (InfResourceTable *table, const InfResource *resource)
  * @table: a table
  * @peer: a member
  *
- * Returns: (transfer full) (element-type InfResource): what it shares, by content
+ * Returns: (transfer full) (element-type InfResource): what it shares, then its guests
  */
 GPtrArray *
 inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)

@@ -125,7 +125,7 @@ inf_resource_has_name (const InfResource *resource, const char *beginning)
   return g_ascii_strncasecmp (resource->name, beginning, strlen (beginning)) == 0;
 }
 
-/* Returns: whether @term names its guest, or the member that has it or answers for that guest */
+/* Returns: whether @term names the node that has it */
 gboolean
 inf_resource_is_of_node (const InfResource *resource, const char *term)
 {
@@ -133,7 +133,7 @@ inf_resource_is_of_node (const InfResource *resource, const char *term)
 
   if (g_str_has_prefix (term, INF_TERM_GUEST))
     return *resource->address && g_str_equal (resource->guest, term + strlen (INF_TERM_GUEST));
-  return g_str_has_prefix (term, INF_TERM_MEMBER)
+  return !*resource->address && g_str_has_prefix (term, INF_TERM_MEMBER)
          && inf_peer_id_from_text (term + strlen (INF_TERM_MEMBER), &member)
          && inf_peer_id_equal (&resource->peer, &member);
 }

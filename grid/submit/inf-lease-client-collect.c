@@ -118,6 +118,9 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
             ? inf_stored_list_get (collect->store, &collect->outputs.list, &error)
             : inf_file_list_ref (collect->outputs.files);
 
+  /* That code would be taken for a full disk here, and waited out. */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    error->code = INF_ERROR_INVALID;
   if (all)
     g_task_return_pointer (task, choose_wanted (all, collect->spec),
                            (GDestroyNotify)inf_file_list_unref);

@@ -142,7 +142,6 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
-/* What infinityd has no ear for now is asked again, by TCP itself. */
 /* A program starts with the owner's weight, which makes its start quick, until the next check. That
  * comes at once when ranks of two hosts meet: they would else keep the processor from infinityd,
  * whose messages they wait for. */
@@ -155,6 +154,7 @@ note_connection (Helper *helper, guint peer_index, guint port)
   helper->next_check_us = 0;
 }
 
+/* What infinityd has no ear for now is asked again, by TCP itself. */
 static void
 tell_wanted (Helper *helper)
 {

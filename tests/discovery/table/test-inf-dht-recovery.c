@@ -231,7 +231,6 @@ test_new_owners_die_before_they_take_over (void)
   g_assert_cmpuint (g_hash_table_size (keys), ==, N_KEYS);
 }
 
-/* Three nodes keep all keys when @test begins. */
 static void
 test_only_owners_propose (void)
 {
@@ -253,6 +252,7 @@ test_only_owners_propose (void)
   g_assert_cmpuint (n_granted, ==, INF_DHT_MAX_OWNERS);
 }
 
+/* Three nodes keep all keys when @test begins. */
 static void
 run_with_nodes (gconstpointer test)
 {
