@@ -23,8 +23,9 @@ inf_chunk_socket_open (InfSplice *ret_splice, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "socketpair: %s", g_strerror (errno));
       return -1;
     }
-  /* the link goes on while the thread hashes a chunk */
-  setsockopt (fds[1], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
+  /* The link goes on while the thread hashes a chunk, or waits for a core to send the next. */
+  for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
+    setsockopt (fds[i], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
   *ret_splice = (InfSplice){ .in_fd = fds[1], .out_fd = fds[1], .err_fd = -1 };
   return fds[0];
 }
