@@ -34,11 +34,12 @@ move_up (Removal *removal, int dir_fd, const char *name)
     }
 }
 
-/* A job may have taken the permissions off its own directories. */
+/* A job may have taken the permissions off its own directories, and another thread may be removing
+ * files too. */
 static gboolean
 remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
 {
-  if (unlinkat (dir_fd, name, 0) == 0)
+  if (unlinkat (dir_fd, name, 0) == 0 || errno == ENOENT)
     return TRUE;
   if (errno != EISDIR && errno != EPERM && errno != ENOTEMPTY)
     return FALSE;
