@@ -169,16 +169,20 @@ inf_bus_free (InfBus *bus)
     {
       GDBusConnection *connection = bus->connections->pdata[i];
       g_signal_handlers_disconnect_by_data (connection, bus);
-      g_dbus_connection_flush_sync (connection, NULL, NULL);
       unexport_from (bus, connection);
-      g_dbus_connection_close_sync (connection, NULL, NULL);
     }
-  g_ptr_array_unref (bus->connections);
   g_ptr_array_unref (bus->skeletons);
   g_clear_object (&bus->server);
   g_unlink (bus->socket_path);
   if (bus->lock_fd >= 0)
     close (bus->lock_fd);
+  /* Last: who sees them close may start the next infinityd at once. */
+  for (guint i = 0; i < bus->connections->len; i++)
+    {
+      g_dbus_connection_flush_sync (bus->connections->pdata[i], NULL, NULL);
+      g_dbus_connection_close_sync (bus->connections->pdata[i], NULL, NULL);
+    }
+  g_ptr_array_unref (bus->connections);
   g_free (bus->socket_path);
   g_free (bus);
 }
