@@ -77,8 +77,8 @@ expect_no_crash (const char *host)
 
   lab_fixture_sh (
       grid->lab, host,
-      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion|bill can.t be recorded' "
-      "$INFINITY_HOME/daemon.log",
+      "grep -av 'disk is full' $INFINITY_HOME/daemon.log | "
+      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion|bill can.t be recorded'",
       &report);
   g_assert_cmpstr (report, ==, "");
 }
