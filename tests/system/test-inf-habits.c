@@ -128,7 +128,7 @@ test_failures_are_explained (void)
       "infinity run -q -n 2 --slots 2 --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
       "132\n*rank 1 on ash met an illegal instruction*newer processor*");
   assert_prints (
-      "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' 2>errors || echo failed",
+      "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
   assert_prints ("infinity run --host elm,fir $mpi abort 0",
                  "*is done*But rank 1 on fir called MPI_Abort*");
