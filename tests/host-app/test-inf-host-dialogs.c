@@ -279,6 +279,7 @@ test_shortcuts (InfHostFixture *fixture, gconstpointer data)
   gtk_widget_activate_action (GTK_WIDGET (window), "app.shortcuts", NULL);
   shortcuts = await_dialog_of (GTK_WIDGET (window));
   g_assert_true (inf_gui_test_shows (shortcuts, "Search"));
+  g_assert_nonnull (inf_gui_test_find (shortcuts, GTK_TYPE_LABEL, "?")); /* the key of an action */
   shoot_dialog (shortcuts, "shortcuts");
   gtk_window_destroy (GTK_WINDOW (shortcuts));
   gtk_window_destroy (window);
