@@ -100,8 +100,14 @@ run_token (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL;
-  InfDBusWeb1 *web = open_web (&client, error);
 
+  /* as from a script's unset variable; to infinityd it would mean the owner's token */
+  if (opt_node && !*opt_node)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "--node needs a name");
+      return INF_EXIT_USAGE;
+    }
+  InfDBusWeb1 *web = open_web (&client, error);
   if (!web
       || !inf_dbus_web1_call_make_token_sync (web, opt_node ? opt_node : "", &token, NULL, error))
     return INF_EXIT_FAILURE;

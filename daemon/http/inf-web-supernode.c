@@ -151,11 +151,23 @@ name_node (InfNode *node, const char *name)
 }
 
 static gboolean
-check_hashes (char **hashes, GError **error)
+check_search (const Search *search, GError **error)
 {
   InfObjectId first, last;
 
-  for (; *hashes; hashes++)
+  if (!search->hashes[0] && !search->file_name && !search->node_name)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "a search takes hash_ids, file_name or node_name");
+      return FALSE;
+    }
+  if (search->node_name && !inf_name_is_valid (search->node_name))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "node_name is no name that a node can have");
+      return FALSE;
+    }
+  for (char **hashes = search->hashes; *hashes; hashes++)
     if (!inf_hash_range (*hashes, &first, &last))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -176,16 +188,15 @@ begin_search (InfHttpCall *call, InfNode *node, char **hashes)
   search->hashes = hashes;
   search->file_name = inf_http_call_get_query (call, "file_name");
   search->node_name = inf_http_call_get_query (call, "node_name");
-  if (!check_hashes (hashes, &error) || !inf_view_require_grid (node, &error))
+  if (!check_search (search, &error) || !inf_view_require_grid (node, &error))
     {
       inf_http_call_answer_error (call, error);
       return;
     }
   const char *by_name[] = { search->file_name, NULL };
-  g_auto (GStrv) terms = hashes[0] ? g_strdupv (hashes)
-                         : !search->file_name && search->node_name
-                             ? name_node (node, search->node_name)
-                             : g_strdupv ((char **)by_name);
+  g_auto (GStrv) terms = hashes[0]            ? g_strdupv (hashes)
+                         : !search->file_name ? name_node (node, search->node_name)
+                                              : g_strdupv ((char **)by_name);
   inf_registry_search_async (inf_node_get_registry (node), (const char *const *)terms, NULL,
                              on_searched, g_steal_pointer (&search));
 }

@@ -157,6 +157,8 @@ def test_node_token(node):
                          ("GET", f"/api/node/resources/{node.hash}")):
         node.must_fail(403, method, path, token=token)
     node.must_fail(401, "GET", "/api/jobs", token=token[:-1])
+    nameless = subprocess.run([node.infinity, "web", "token", "--node", ""], env=node.environment, capture_output=True, check=False)
+    assert (nameless.returncode, nameless.stdout) == (2, b""), nameless
 
 
 def test_resources(node):
@@ -456,6 +458,8 @@ def test_guests(node):
             assert (found["guest"], found["sha256"], found["name"], found["size"]) == ("ash", hash_id, "weather.csv", 12), found
             assert found["guest-address"] == told["address"]
         assert len(node.get("/api/supernode/search?node_name=ash")) == 2
+        for query in ("node_name=", "nodename=ash"):
+            node.must_fail(400, "GET", f"/api/supernode/search?{query}")
         assert node.get("/api/supernode/search?file_name=wea&node_name=elm") == []
         assert node.get(f"/api/node/resources/{hash_id}")["found"] == [found]
         node.must_fail(404, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
