@@ -104,7 +104,7 @@ run_token (char **arguments, GError **error)
   /* as from a script's unset variable; to infinityd it would mean the owner's token */
   if (opt_node && !*opt_node)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "--node needs a name");
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--node needs a name");
       return INF_EXIT_USAGE;
     }
   InfDBusWeb1 *web = open_web (&client, error);
