@@ -52,7 +52,9 @@ class Sides:
         return float(self.lab.on(host, self.work, work, path, str(self.divisor)))
 
     def in_job(self, work, name, rank=1):
-        self.lab.on("elm", "ln", "-s", f"{work} {name} {self.divisor}", f"{self.dirs['elm']}/order-{rank}")
+        # A job of root's node is another user, and can't remove what is root's.
+        self.lab.on("elm", "env", "-C", self.dirs["elm"], "sh", "-ec",
+                    f"ln -s '{work} {name} {self.divisor}' next; chown -h --reference . next; mv next order-{rank}")
         return float(self.job.stdout.readline())
 
     def seconds(self, side, work, name):
