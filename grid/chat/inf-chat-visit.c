@@ -872,6 +872,11 @@ find_nothing (InfChatVisit *self, gboolean is_sure)
       self->timer = g_timeout_add (LOOK_AGAIN_MS, look_again, self);
       return;
     }
+  if (!self->was_in && !is_sure)
+    {
+      end_with_reason (self, "no room was found, but not every member has answered; try again");
+      return;
+    }
   if (!self->was_in)
     {
       g_autofree char *why
