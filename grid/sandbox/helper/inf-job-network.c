@@ -140,6 +140,20 @@ start_making_sockets (InfJobNetwork *network, GError **error)
   return first >= 0;
 }
 
+/* Of this thread's network namespace. Nothing can be congested between its two ends, and a
+ * machine's own choice may pace each packet by a timer (BBR). Where that is refused, it is only
+ * slower. */
+static void
+use_reno (void)
+{
+  int fd = open ("/proc/sys/net/ipv4/tcp_congestion_control", O_WRONLY | O_CLOEXEC);
+
+  if (fd < 0)
+    return;
+  (void)!write (fd, "reno", strlen ("reno"));
+  close (fd);
+}
+
 static gboolean
 set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
 {
@@ -154,6 +168,7 @@ set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
       || !inf_netlink_add_route (netlink, OUTSIDE, own, 32, RTN_UNICAST, error)
       || !inf_netlink_add_route (netlink, OUTSIDE, all, PREFIX_LENGTH, RTN_BROADCAST, error))
     return FALSE;
+  use_reno ();
   network->packet_fd = open_packet_socket (error);
   return network->packet_fd >= 0 && start_making_sockets (network, error);
 }
@@ -185,6 +200,8 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
     ok = setns (inside_fd, CLONE_NEWNET) == 0 || fail_with_errno (error, "network namespace");
   if (inside_fd >= 0)
     close (inside_fd);
+  if (ok)
+    use_reno ();
   return ok && inf_netlink_set_up (netlink, INSIDE, error)
          && inf_netlink_add_address (netlink, INSIDE, inf_sandbox_address (own_index),
                                      PREFIX_LENGTH, error)
