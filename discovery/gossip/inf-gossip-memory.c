@@ -19,7 +19,14 @@ struct _InfGossipMemory
   GArray *peers;               /* InfGossipStatePeer */
   GArray *former_seeds;        /* InfGossipStateSeed: of the runs before, likewise */
   GArray *seeds;               /* InfGossipStateSeed */
+  GThread *writer;             /* of the last save that nobody waited for; NULL once it is joined */
 };
+
+static void
+await_writer (InfGossipMemory *memory)
+{
+  g_clear_pointer (&memory->writer, g_thread_join);
+}
 
 /**
  * inf_gossip_memory_new:
@@ -43,6 +50,7 @@ inf_gossip_memory_free (InfGossipMemory *memory)
 {
   if (!memory)
     return;
+  await_writer (memory);
   g_free (memory->state_dir);
   g_clear_pointer (&memory->windows, g_variant_unref);
   g_clear_pointer (&memory->former_seeds, g_array_unref);
@@ -225,6 +233,23 @@ choose_peers (InfGossipMemory *memory, const InfRoster *roster)
     set_array (&memory->peers, peers);
 }
 
+static InfGossipState
+gather_state (InfGossipMemory *memory, InfGossipCore *core)
+{
+  InfSwim *swim = inf_gossip_core_get_swim (core);
+  guint32 incarnation = inf_swim_get_incarnation (swim);
+
+  choose_peers (memory, inf_swim_get_roster (swim));
+  return (InfGossipState){
+    .incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation),
+    .session = memory->session,
+    .windows
+    = g_variant_ref_sink (inf_sealer_windows_to_variant (inf_gossip_core_get_sealer (core))),
+    .peers = g_array_ref (memory->peers),
+    .seeds = g_array_copy (memory->seeds),
+  };
+}
+
 /**
  * inf_gossip_memory_save:
  * @memory: a memory that has begun
@@ -236,20 +261,46 @@ choose_peers (InfGossipMemory *memory, const InfRoster *roster)
 gboolean
 inf_gossip_memory_save (InfGossipMemory *memory, InfGossipCore *core, GError **error)
 {
-  InfSwim *swim = inf_gossip_core_get_swim (core);
-  guint32 incarnation = inf_swim_get_incarnation (swim);
+  g_auto (InfGossipState) state = gather_state (memory, core);
 
-  choose_peers (memory, inf_swim_get_roster (swim));
-  g_auto (InfGossipState) state = {
-    .incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation),
-    .session = memory->session,
-    .windows
-    = g_variant_ref_sink (inf_sealer_windows_to_variant (inf_gossip_core_get_sealer (core))),
-    .peers = g_array_ref (memory->peers),
-    .seeds = g_array_ref (memory->seeds),
-  };
+  await_writer (memory);
   if (!inf_gossip_state_save (&state, memory->state_dir, error))
     return FALSE;
   memory->incarnation_on_disk = state.incarnation;
   return TRUE;
+}
+
+typedef struct
+{
+  InfGossipState state;
+  const char *state_dir; /* the memory's */
+} Note;
+
+static gpointer
+write_note (gpointer data)
+{
+  g_autofree Note *note = data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_gossip_state_save (&note->state, note->state_dir, &error))
+    g_warning ("gossip's state is not saved: %s", error->message);
+  inf_gossip_state_clear (&note->state);
+  return NULL;
+}
+
+/**
+ * inf_gossip_memory_save_behind:
+ * @memory: a memory that has begun
+ * @core: this run's
+ *
+ * As inf_gossip_memory_save(), for what nothing rests on: a thread waits for the disk.
+ */
+void
+inf_gossip_memory_save_behind (InfGossipMemory *memory, InfGossipCore *core)
+{
+  Note *note = g_new (Note, 1);
+
+  *note = (Note){ gather_state (memory, core), memory->state_dir };
+  await_writer (memory);
+  memory->writer = g_thread_new ("gossip-state", write_note, note);
 }

@@ -25,6 +25,7 @@ guint64 inf_gossip_memory_get_session (const InfGossipMemory *memory);
 void inf_gossip_memory_recall (InfGossipMemory *memory, InfGossipCore *core, gint64 now_us);
 void inf_gossip_memory_add_seed (InfGossipMemory *memory, const InfGossipStateSeed *seed);
 gboolean inf_gossip_memory_is_due (const InfGossipMemory *memory, InfGossipCore *core);
+void inf_gossip_memory_save_behind (InfGossipMemory *memory, InfGossipCore *core);
 gboolean inf_gossip_memory_save (InfGossipMemory *memory, InfGossipCore *core, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipMemory, inf_gossip_memory_free)

@@ -295,7 +295,10 @@ on_timer (gpointer data)
     refresh (self, now_us);
   inf_swim_tick (inf_gossip_core_get_swim (self->core), now_us);
   if (now_us >= self->save_us)
-    save_or_complain (self);
+    {
+      self->save_us = G_MAXINT64;
+      inf_gossip_memory_save_behind (self->memory, self->core);
+    }
   inf_gossip_take_actions (self);
   return G_SOURCE_CONTINUE;
 }
