@@ -188,6 +188,8 @@ run_del (char **arguments, GError **error)
   gboolean ok
       = table && inf_dbus_table1_call_delete_sync (table, arguments[0], options, NULL, error);
   g_variant_unref (options);
+  if (ok && inf_list_options.is_json)
+    inf_terminal_print ("{\"version\": 0}\n");
   return ok ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
@@ -332,7 +334,7 @@ static const GOptionEntry recover_options[] = {
     NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry json_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 

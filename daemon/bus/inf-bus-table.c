@@ -81,12 +81,13 @@ require_table (InfNode *node, GDBusMethodInvocation *invocation)
 }
 
 static InfDht *
-require_writable (InfNode *node, GDBusMethodInvocation *invocation, const char *key)
+require_writable (InfNode *node, GDBusMethodInvocation *invocation, const char *key,
+                  gboolean deletes)
 {
   InfDht *table = require_table (node, invocation);
   GError *error = NULL;
 
-  if (!table || inf_view_may_write_key (node, key, &error))
+  if (!table || inf_view_may_write_key (node, key, deletes, &error))
     return table;
   g_dbus_method_invocation_take_error (invocation, error);
   return NULL;
@@ -123,7 +124,7 @@ static gboolean
 handle_put (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const char *key,
             GVariant *value, GVariant *options, InfNode *node)
 {
-  InfDht *table = require_writable (node, invocation, key);
+  InfDht *table = require_writable (node, invocation, key, FALSE);
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (value);
   guint64 version;
   guint32 ttl_s = 0;
@@ -141,7 +142,7 @@ static gboolean
 handle_delete (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const char *key,
                GVariant *options, InfNode *node)
 {
-  InfDht *table = require_writable (node, invocation, key);
+  InfDht *table = require_writable (node, invocation, key, TRUE);
   guint64 version;
 
   if (!table)

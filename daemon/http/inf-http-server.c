@@ -7,6 +7,7 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
+#include <gio/gunixsocketaddress.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
@@ -32,6 +33,7 @@ struct _InfHttpServer
   gatomicrefcount ref_count; /* its owner, and every call */
   const InfHttpRoute *routes;
   const InfWebKey *key;
+  gboolean needs_token;
   gpointer user_data;
   GMainContext *main_context; /* where calls are answered */
   gboolean is_stopped;        /* main context */
@@ -411,8 +413,9 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
               "NotFound", "that can't be asked for; /api/openapi.json lists what can");
       return;
     }
-  InfWebCaller caller
-      = inf_http_access_identify (server->key, &claims, g_get_real_time () / G_USEC_PER_SEC, &node);
+  InfWebCaller caller = server->needs_token ? inf_http_access_identify (
+                            server->key, &claims, g_get_real_time () / G_USEC_PER_SEC, &node)
+                                            : INF_WEB_CALLER_OWNER;
   if (caller < route->caller)
     {
       refuse (message,
@@ -548,6 +551,11 @@ listen_at (InfHttpServer *server, const InfHttpPlace *place, guint16 port, GErro
 {
   SoupServerListenOptions options = place->certificate ? SOUP_SERVER_LISTEN_HTTPS : 0;
 
+  if (place->socket_path)
+    {
+      g_autoptr (GSocketAddress) path = g_unix_socket_address_new (place->socket_path);
+      return soup_server_listen (server->soup, path, options, error);
+    }
   if (!place->address)
     return listen_on_loopback (server->soup, port, options, error);
   if (g_str_equal (place->address, "0.0.0.0") || g_str_equal (place->address, "::"))
@@ -608,7 +616,7 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
     }
   let_more_wait (server->soup);
   server->leaks = inf_soup_leaks_new ();
-  server->port = read_port (server->soup);
+  server->port = place->socket_path ? 0 : read_port (server->soup);
   return TRUE;
 }
 
@@ -659,6 +667,7 @@ inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes, cons
   g_atomic_ref_count_init (&server->ref_count);
   server->routes = routes;
   server->key = key;
+  server->needs_token = !place->socket_path;
   server->user_data = user_data;
   server->main_context = g_main_context_ref_thread_default ();
   server->context = g_main_context_new ();

@@ -55,12 +55,15 @@ typedef struct
  *   machine alone
  * @port: the port to try first; another where it is taken
  * @certificate: (nullable): for TLS; %NULL for plain HTTP
+ * @socket_path: (nullable): a Unix socket to be made, in the place of all that. Who reaches it
+ * needs no token
  */
 typedef struct
 {
   const char *address;
   guint16 port;
   GTlsCertificate *certificate;
+  const char *socket_path;
 } InfHttpPlace;
 
 InfHttpServer *inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes,

@@ -17,6 +17,9 @@ struct _InfWeb
 
   char *login; /* what is in the address that a browser is opened with; holds once */
   gint64 login_expires_us;
+
+  GHashTable *job_servers; /* by the attempt that each is for */
+  char *key_prefix;        /* where ranks are served: of the only keys that they may change */
 };
 
 #define INF_WEB_BYTES_TYPE "application/octet-stream"
@@ -33,6 +36,10 @@ void inf_web_answer_description (InfHttpCall *call, gpointer web);
 
 /* inf-web-routes.c */
 void inf_web_offer (InfHttpCall *call, const char *name, int fd, guint64 size_bytes);
+
+/* inf-web-ranks.c */
+void inf_web_start_serving_ranks (InfWeb *web);
+void inf_web_stop_serving_ranks (InfWeb *web);
 
 /* inf-web-resources.c */
 void inf_web_answer_resources (InfHttpCall *call, gpointer web);

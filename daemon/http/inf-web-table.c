@@ -199,17 +199,25 @@ read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version
   return FALSE;
 }
 
+static gboolean
+may_write (const InfWeb *web, const char *key, gboolean deletes, GError **error)
+{
+  if (!web->key_prefix || g_str_has_prefix (key, web->key_prefix))
+    return inf_view_may_write_key (web->node, key, deletes, error);
+  g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "a job's own keys begin with %s",
+               web->key_prefix);
+  return FALSE;
+}
+
 /* What a change may ask for, a condition and ?ttl-s=…; ret_version is NULL where the first is not
  * there. Returns: (nullable): the table, when it may be changed there */
 static InfDht *
-read_change (InfHttpCall *call, gpointer web, guint64 *version, const guint64 **ret_version,
-             guint *ttl_s, GError **error)
+read_change (InfHttpCall *call, gpointer web, gboolean deletes, guint64 *version,
+             const guint64 **ret_version, guint *ttl_s, GError **error)
 {
   InfDht *table = require_table (web, error);
 
-  return table
-                 && inf_view_may_write_key (((InfWeb *)web)->node, inf_http_call_get_name (call),
-                                            error)
+  return table && may_write (web, inf_http_call_get_name (call), deletes, error)
                  && read_condition (call, version, ret_version, error)
                  && inf_http_call_get_number (call, "ttl-s", ttl_s, error)
              ? table
@@ -224,7 +232,7 @@ inf_web_answer_putting (InfHttpCall *call, gpointer web)
   GError *error = NULL;
   guint64 version = 0;
   guint ttl_s = 0;
-  InfDht *table = read_change (call, web, &version, &if_version, &ttl_s, &error);
+  InfDht *table = read_change (call, web, FALSE, &version, &if_version, &ttl_s, &error);
 
   if (table)
     inf_dht_put_async (table, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
@@ -241,7 +249,7 @@ inf_web_answer_deleting (InfHttpCall *call, gpointer web)
   GError *error = NULL;
   guint64 version = 0;
   guint ttl_s = 0;
-  InfDht *table = read_change (call, web, &version, &if_version, &ttl_s, &error);
+  InfDht *table = read_change (call, web, TRUE, &version, &if_version, &ttl_s, &error);
 
   if (table)
     inf_dht_delete_async (table, inf_http_call_get_name (call), if_version, NULL, on_deleted, call);

@@ -94,6 +94,7 @@ inf_web_new (InfNode *node, GError **error)
   web->node = node;
   web->key = g_steal_pointer (&key);
   web->guests = inf_guests_new (node);
+  inf_web_start_serving_ranks (web);
   if (!start_server (web, &local_error))
     g_warning ("no HTTP: %s", local_error->message);
   return web;
@@ -104,6 +105,7 @@ inf_web_free (InfWeb *web)
 {
   if (!web)
     return;
+  inf_web_stop_serving_ranks (web);
   inf_guests_free (web->guests);
   inf_http_server_free (web->server);
   inf_web_key_free (web->key);

@@ -22,18 +22,19 @@ may_write_job (InfNode *node, const char *key, GError **error)
  * inf_view_may_write_key:
  * @node: the node
  * @key: of the table
+ * @deletes: whether it is to go, as what a job has left may at any time
  * @error: #INF_ERROR_DENIED
  *
  * Returns: whether the node's clients may change it
  */
 gboolean
-inf_view_may_write_key (InfNode *node, const char *key, GError **error)
+inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error)
 {
   if (g_str_has_prefix (key, "user/") || g_str_has_prefix (key, "peer/")
       || !inf_dht_key_check (key, NULL))
     return TRUE; /* the table looks closer */
   if (g_str_has_prefix (key, "job/"))
-    return may_write_job (node, key, error);
+    return deletes || may_write_job (node, key, error);
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
                "%s is Infinity's own; keys of users begin with user/, or peer/ and this node's id",
                key);

@@ -34,7 +34,7 @@ GVariant *inf_view_list_findings (GPtrArray *findings);
 GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
 GVariant *inf_view_list_keys (const InfDhtPage *page);
 GVariant *inf_view_describe_table (InfDht *table);
-gboolean inf_view_may_write_key (InfNode *node, const char *key, GError **error);
+gboolean inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error);
 
 GVariant *inf_view_describe_credits (InfNode *node);
 GVariant *inf_view_list_credit_entries (InfNode *node, guint offset, guint limit, GError **error);

@@ -1,7 +1,9 @@
 #include "discovery/table/inf-dht-item.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "discovery/identity/inf-signed.h"
 #include "discovery/table/inf-dht-codec.h"
 
@@ -144,23 +146,47 @@ inf_dht_key_check (const char *key, GError **error)
   return FALSE;
 }
 
+static gboolean
+may_write_peer (const char *key, const InfPeerId *writer, GError **error)
+{
+  g_autofree char *id = inf_peer_id_to_text (writer);
+  g_autofree char *own = g_strdup_printf ("peer/%s/", id);
+
+  if (g_str_has_prefix (key, own))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+               "%s can be written by that peer alone; this node's keys begin with %s", key, own);
+  return FALSE;
+}
+
+static gboolean
+may_write_job (const char *key, const InfPeerId *writer, GError **error)
+{
+  const char *rest = key + strlen ("job/");
+  g_autofree char *text = g_strndup (rest, strcspn (rest, "/"));
+  gsize size_bytes;
+  g_autofree guint8 *id = inf_base32_decode (text, &size_bytes);
+
+  if (id && size_bytes == INF_OWNED_ID_SIZE_BYTES && inf_owned_id_is_of (id, writer))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+               "%s can be written only by who has submitted that job", key);
+  return FALSE;
+}
+
 /**
  * inf_dht_key_may_write:
  * @key: a key
  * @writer: a member
  * @error: #INF_ERROR_DENIED
  *
- * What everybody can tell from key and writer: `peer/ID/…` is that peer's.
+ * What everybody can tell from key and writer: `peer/ID/…` is that peer's, and `job/ID/…` its
+ * submitter's.
  */
 gboolean
 inf_dht_key_may_write (const char *key, const InfPeerId *writer, GError **error)
 {
-  g_autofree char *id = inf_peer_id_to_text (writer);
-  g_autofree char *own = g_strdup_printf ("peer/%s/", id);
-
-  if (!g_str_has_prefix (key, "peer/") || g_str_has_prefix (key, own))
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s can be written by that peer alone; this node's keys begin with %s", key, own);
-  return FALSE;
+  if (g_str_has_prefix (key, "peer/"))
+    return may_write_peer (key, writer, error);
+  return !g_str_has_prefix (key, "job/") || may_write_job (key, writer, error);
 }

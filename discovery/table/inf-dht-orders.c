@@ -98,7 +98,7 @@ return_state (GTask *task, const InfDhtState *state, gboolean is_stale)
   InfDhtEntry *entry = g_new0 (InfDhtEntry, 1);
   GError *error = NULL;
 
-  entry->version = current_version (state);
+  entry->version = ask->order.action == INF_DHT_PUT ? state->version : current_version (state);
   entry->is_stale = is_stale;
   if (!state->item || ask->order.action != INF_DHT_GET
       || inf_dht_item_open (&entry->item, ask->order.key, state->item, &error))
@@ -511,6 +511,17 @@ on_done (const InfDhtOutcome *outcome, gpointer user_data)
   inf_link_call_return (call, reply);
 }
 
+/* Who has put a value need not be sent it. */
+static void
+on_put (const InfDhtOutcome *outcome, gpointer call)
+{
+  InfDhtOutcome told = *outcome;
+
+  if (told.result == INF_DHT_DONE)
+    told.state.item = NULL;
+  on_done (&told, call);
+}
+
 /* A put that this node, as an owner, merges with what the key has. It guesses that there is
  * nothing; where its condition fails, it learns what there is, and merges again. */
 typedef struct
@@ -541,7 +552,7 @@ on_merged (const InfDhtOutcome *outcome, gpointer user_data)
       merge_with (merger, &outcome->state);
       return;
     }
-  on_done (outcome, merger->call);
+  on_put (outcome, merger->call);
   merger_free (merger);
 }
 
@@ -667,7 +678,7 @@ on_order (InfLinkCall *call, gpointer user_data)
   else if (order.action == INF_DHT_PUT && is_merged (self, order.key))
     begin_merger (self, call, &order);
   else
-    inf_dht_order (self, &order, on_done, call);
+    inf_dht_order (self, &order, order.action == INF_DHT_PUT ? on_put : on_done, call);
 }
 
 static void

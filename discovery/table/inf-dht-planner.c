@@ -7,7 +7,9 @@
 #endif
 /* A new grid should not have its table on one disk for long. */
 #define FIRST_JOIN_AFTER_US ((gint64)G_USEC_PER_SEC)
+#ifndef LEAVES_AFTER_US /* nor does a test */
 #define LEAVES_AFTER_US (600 * (gint64)G_USEC_PER_SEC)
+#endif
 
 typedef struct
 {

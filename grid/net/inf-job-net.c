@@ -34,6 +34,8 @@ struct _InfJobNet
   InfLinks *links;
   GHashTable *seats; /* the set of all seats, found by job id and index */
   InfStreamLimit *limit;
+  InfJobTableFunc table_func; /* NULL: nobody serves it */
+  gpointer table_data;
 };
 
 /* One participant of one job on this node. Several may be here: the launcher and a host of the same
@@ -43,8 +45,8 @@ struct _InfJobSeat
   InfJobNet *net;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint own_index;
-  GHashTable *participants; /* index → Participant */
-  InfSandbox *sandbox;
+  GHashTable *participants;  /* index → Participant */
+  InfSandbox *sandbox;       /* NULL of a launcher that runs nothing */
   GHashTable *requests;      /* the set of #Request that wait for an answer */
   GCancellable *cancellable; /* of its streams, open or being made */
 };
@@ -273,13 +275,12 @@ typedef struct
   GCancellable *cancellable; /* the seat's */
 } Delivery;
 
+/* Takes @delivery, and @fd unless that is -1. */
 static void
-on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
+deliver (Delivery *taken, int fd, const GError *error)
 {
-  g_autofree Delivery *delivery = user_data;
+  g_autofree Delivery *delivery = taken;
   g_autoptr (GCancellable) cancellable = delivery->cancellable;
-  g_autoptr (GError) error = NULL;
-  int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, &error);
 
   if (fd < 0)
     {
@@ -290,6 +291,15 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfLinkChannel) channel
       = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ fd, fd, -1 });
   hold_until_closed (delivery->permit, channel, cancellable);
+}
+
+static void
+on_delivered (GObject *source, GAsyncResult *result, gpointer delivery)
+{
+  g_autoptr (GError) error = NULL;
+  int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, &error);
+
+  deliver (delivery, fd, error);
 }
 
 static InfJobSeat *
@@ -325,8 +335,20 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
     }
   Delivery *delivery = g_new (Delivery, 1);
   *delivery = (Delivery){ permit, incoming, g_object_ref (seat->cancellable) };
-  inf_sandbox_connect_async (seat->sandbox, header.source_index, header.source_port,
-                             header.destination_port, seat->cancellable, on_delivered, delivery);
+  if (seat->own_index == INF_SANDBOX_LAUNCHER_INDEX && header.destination_port == INF_JOB_TABLE_PORT
+      && net->table_func)
+    {
+      int fd = net->table_func (seat->job_id, seat->cancellable, net->table_data, &error);
+      deliver (delivery, fd, error);
+    }
+  else if (seat->sandbox)
+    inf_sandbox_connect_async (seat->sandbox, header.source_index, header.source_port,
+                               header.destination_port, seat->cancellable, on_delivered, delivery);
+  else
+    {
+      g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "nobody listens there");
+      deliver (delivery, -1, error);
+    }
 }
 
 static guint
@@ -373,6 +395,19 @@ inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
   net->limit = inf_stream_limit_new (max_streams);
 }
 
+/**
+ * inf_job_net_set_table_func:
+ * @net: a net
+ * @func: (nullable): gets what comes for %INF_JOB_TABLE_PORT of a launcher on this node
+ * @user_data: for @func
+ */
+void
+inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data)
+{
+  net->table_func = func;
+  net->table_data = user_data;
+}
+
 InfJobNet *
 inf_job_net_ref (InfJobNet *net)
 {
@@ -417,7 +452,8 @@ is_launched_by (InfJobSeat *seat, const InfPeerId *peer_id)
  * @job_id: the job
  * @own_index: which participant this node is
  * @participants: (element-type InfLeaseParticipant): all of them
- * @sandbox: (transfer none): where this participant's processes run; its connect function is set
+ * @sandbox: (transfer none) (nullable): where this participant's processes run; its connect
+ * function is set
  * @error: #INF_ERROR_EXISTS when another client's job has this place, for a job's id is its
  *   client's word
  *
@@ -444,7 +480,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   seat->net = net;
   memcpy (seat->job_id, job_id, sizeof seat->job_id);
   seat->own_index = own_index;
-  seat->sandbox = g_object_ref (sandbox);
+  g_set_object (&seat->sandbox, sandbox);
   seat->requests = g_hash_table_new (request_hash, request_equal);
   seat->cancellable = g_cancellable_new ();
   seat->participants = g_hash_table_new_full (NULL, NULL, NULL, participant_free);
@@ -457,7 +493,8 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
       g_hash_table_insert (seat->participants, GUINT_TO_POINTER (from->index), to);
     }
   g_hash_table_add (net->seats, seat);
-  inf_sandbox_set_connect_func (sandbox, on_wanted, seat, NULL);
+  if (sandbox)
+    inf_sandbox_set_connect_func (sandbox, on_wanted, seat, NULL);
   return seat;
 }
 
@@ -472,13 +509,14 @@ inf_job_seat_leave (InfJobSeat *seat)
 {
   if (!seat)
     return;
-  inf_sandbox_set_connect_func (seat->sandbox, NULL, NULL, NULL);
+  if (seat->sandbox)
+    inf_sandbox_set_connect_func (seat->sandbox, NULL, NULL, NULL);
   g_cancellable_cancel (seat->cancellable);
   if (seat->net && g_hash_table_lookup (seat->net->seats, seat) == seat)
     g_hash_table_remove (seat->net->seats, seat);
   g_hash_table_unref (seat->participants);
   g_hash_table_unref (seat->requests);
   g_object_unref (seat->cancellable);
-  g_object_unref (seat->sandbox);
+  g_clear_object (&seat->sandbox);
   g_free (seat);
 }

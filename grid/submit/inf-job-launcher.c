@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/mpi/inf-launch.h"
 #include "grid/mpi/inf-lone-command.h"
+#include "grid/net/inf-job-net.h"
 #include "grid/mpi/inf-mpiexec-output.h"
 
 #include <errno.h>
@@ -81,10 +82,16 @@ inf_job_launcher_init (InfJobLauncher *self)
 /* Each rank has one slot. Libraries with threads would take every processor that they see, which
  * are all of the host's. */
 static char **
-make_env (const InfJobSpec *spec)
+make_env (InfJob *job)
 {
+  const InfJobSpec *spec = inf_job_get_spec (job);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_autofree char *launcher = inf_sandbox_address_text (INF_SANDBOX_LAUNCHER_INDEX);
+  g_autofree char *id = g_strconcat ("INFINITY_JOB=", inf_job_get_id_text (job), NULL);
+  g_autofree char *table
+      = g_strdup_printf ("INFINITY_TABLE=http://%s:%d/api/table", launcher, INF_JOB_TABLE_PORT);
 
+  g_strv_builder_add_many (builder, id, table, NULL);
   if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
     g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
   g_strv_builder_addv (builder, (const char **)spec->env);
@@ -104,9 +111,10 @@ find_on_hosts (const InfJobSpec *spec, const char *program)
 }
 
 static char *
-write_lone_command (const InfJobSpec *spec)
+write_lone_command (InfJob *job)
 {
-  g_auto (GStrv) env = make_env (spec);
+  const InfJobSpec *spec = inf_job_get_spec (job);
+  g_auto (GStrv) env = make_env (job);
   g_autofree char *program = find_on_hosts (spec, spec->program);
   InfLaunch launch = { .program = program,
                        .args = (const char *const *)spec->args,
@@ -152,7 +160,7 @@ inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir, 
   self->job = inf_job_ref (job);
   self->mpi = mpi;
   self->work_dir = g_strdup (work_dir);
-  self->lone_command = is_alone ? write_lone_command (inf_job_get_spec (job)) : NULL;
+  self->lone_command = is_alone ? write_lone_command (job) : NULL;
   return self;
 }
 
@@ -245,7 +253,7 @@ launch_argv (InfJobLauncher *self, GError **error)
   InfJobSpec *spec = inf_job_get_spec (self->job);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autofree InfLaunchHost *launch_hosts = g_new0 (InfLaunchHost, hosts->len);
-  g_auto (GStrv) env = make_env (spec);
+  g_auto (GStrv) env = make_env (self->job);
   g_autofree char *program = find_on_hosts (spec, spec->program);
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 1);
   InfLaunchCommand further[INF_JOB_SPEC_MAX_COMMANDS];

@@ -410,10 +410,9 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
   inf_job_launcher_prepare_async (self->launcher, on_agent, self,
                                   self->funcs->get_cancellable (self->owner), on_prepared,
                                   answer_new (self, inf_job_get_round (self->job), NULL));
-  if (inf_job_launcher_get_sandbox (self->launcher))
-    self->seat = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
-                                   INF_SANDBOX_LAUNCHER_INDEX, participants,
-                                   inf_job_launcher_get_sandbox (self->launcher), &error);
+  self->seat = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
+                                 INF_SANDBOX_LAUNCHER_INDEX, participants,
+                                 inf_job_launcher_get_sandbox (self->launcher), &error);
   if (error)
     g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }

@@ -2,6 +2,7 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "common/inf-tree.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-dispatcher.h"
@@ -9,7 +10,6 @@
 #include "grid/submit/inf-job-log.h"
 
 #include <glib/gstdio.h>
-#include <sodium.h>
 #include <string.h>
 
 #define DELIVER_TIMEOUT_MS 10000
@@ -437,7 +437,8 @@ inf_job_queue_submit (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, GErr
   g_autofree char *name = inf_job_store_next_name (jobs->context->job_store, base, error);
   if (!name)
     return NULL;
-  randombytes_buf (id, sizeof id);
+  G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
+  inf_owned_id_draw (inf_keypair_get_peer_id (jobs->context->keypair), id);
   g_autoptr (InfJob) job = inf_job_new (id, name, spec, g_get_real_time ());
   if (!inf_job_store_put (jobs->context->job_store, job, error))
     return NULL;

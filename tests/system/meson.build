@@ -27,6 +27,9 @@ grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_
 grid_payload = executable('grid-payload', 'fixture/grid-payload.c')
 grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_stranger = executable('grid-stranger', 'fixture/grid-stranger.c', dependencies: ssh_dep)
+# a node whose table does not wait for minutes before members come and go
+grid_hasty_node = executable('infinityd', '../../daemon/infinityd.c', '../../discovery/table/inf-dht-planner.c',
+  c_args: ['-DJOINS_AFTER_US=0', '-DLEAVES_AFTER_US=1000000'], dependencies: daemon_dep)
 
 system_tests = {
   'inf-cancel': [],
@@ -66,7 +69,7 @@ system_tests = {
   'inf-udp-blocked': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_garble, grid_halt, grid_stranger, reference_sum_product, system_mpi]
+  grid_garble, grid_halt, grid_hasty_node, grid_stranger, reference_sum_product, system_mpi]
 
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']

@@ -223,6 +223,49 @@ must_sh (Grid *grid, const char *host, const char *script)
     g_error ("%s: %s: %s", host, script, out);
 }
 
+static gboolean
+is_listening (gpointer data)
+{
+  const Progress *whose = data;
+
+  return lab_fixture_sh (whose->grid->lab, whose->host, "test -S $INFINITY_HOME/bus", NULL) == 0;
+}
+
+/* The table has to move after the first, or the second death would take the majority of many keys.
+ */
+static void
+test_the_dead_are_replaced_under_load (void)
+{
+  g_autoptr (Grid) grid = grid_new (4);
+  g_autofree char *node = grid_built ("tests/system/infinityd");
+  g_autofree char *start = g_strdup_printf ("setsid %s >/tmp/node.log 2>&1 </dev/null &", node);
+
+  for (guint i = 1; i <= 4; i++)
+    {
+      Progress whose = { grid, grid_host (grid, i), 0 };
+      must_sh (grid, whose.host, start);
+      grid_poll (is_listening, &whose, GRID_TIMEOUT_MS, "the node runs");
+    }
+  grid_found (grid, NULL);
+  InfLabProcess *writer = start_writing (grid, "oak");
+  for (guint i = 2; i <= 4; i++)
+    grid_join (grid, grid_host (grid, i));
+  for (guint i = 1; i <= 4; i++)
+    grid_table_await (grid, grid_host (grid, i), 4);
+  await_writes (grid, "oak");
+
+  grid_signal_node (grid, "fir", SIGKILL);
+  for (guint i = 1; i <= 3; i++)
+    grid_table_await (grid, grid_host (grid, i), 3);
+  await_writes (grid, "oak");
+  grid_write (grid, "oak", "enough", "");
+  g_assert_cmpint (grid_await_exit (writer), ==, 0);
+
+  grid_signal_node (grid, "ash", SIGKILL);
+  grid_await_peer_state (grid, "elm", "ash", "dead");
+  check_written (grid, "oak", "elm");
+}
+
 static void
 test_one_disk_is_full (void)
 {
@@ -302,6 +345,7 @@ add_tests (void)
   g_test_add_func ("/system/table/recovery", test_the_founder_goes_on_alone);
   g_test_add_func ("/system/table/forged", test_an_owner_forges_a_value);
   g_test_add_func ("/system/table/under-load", test_machines_join_and_leave_under_load);
+  g_test_add_func ("/system/table/replaced", test_the_dead_are_replaced_under_load);
   g_test_add_func ("/system/table/full-disk", test_one_disk_is_full);
   g_test_add_func ("/system/table/clocks", test_clocks_differ);
 }

@@ -3,6 +3,7 @@
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* The table as its users see it: three machines keep it together. */
@@ -157,12 +158,43 @@ test_a_job_leaves_outputs_and_heads (void)
   grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "the heads have followed");
 }
 
+/* Two ranks race for one key, as a program that none of us wrote asks for it. */
+static void
+test_ranks_use_the_table (void)
+{
+  static const char script[]
+      = "ask () { curl -s -H 'Accept: application/octet-stream' \"$@\"; }\n"
+        "put () { ask -o /dev/null -w '%{http_code}\\n' -X PUT -d $INFINITY_HOST "
+        "-H 'Content-Type: application/octet-stream' \"$@\"; }\n"
+        "own=$INFINITY_TABLE/job/$INFINITY_JOB\n"
+        "echo $(ask $INFINITY_TABLE/user/step) $(put $INFINITY_TABLE/user/step) "
+        "$(ask -o /dev/null -w '%{http_code}' ${INFINITY_TABLE%table}jobs) "
+        "$(put -H 'If-None-Match: *' $own/first) $INFINITY_HOST $INFINITY_JOB\n";
+  g_autoptr (Grid) grid = grid_table_start ();
+
+  grid_must (grid, "oak", "put", "user/step", "0.05", NULL);
+  g_autoptr (GridResult) result = grid_call (grid, "oak", "run", "--quiet", "--host", "elm,ash",
+                                             "/bin/sh", "-c", script, NULL);
+  const char *won = strstr (result->out, "0.05 403 404 200 ");
+  char winner[4], id[32];
+  g_assert_cmpstr (result->err, ==, "");
+  g_assert_nonnull (won);
+  g_assert_nonnull (strstr (result->out, "0.05 403 404 412 "));
+  g_assert_cmpint (sscanf (won, "%*s %*s %*s %*s %3s %31s", winner, id), ==, 2);
+
+  g_autofree char *key = g_strdup_printf ("job/%s/first", id);
+  grid_assert_value (grid, "ash", key, winner);
+  grid_refused (grid, 1, "while it runs", "oak", "put", key, "late", NULL);
+  grid_must (grid, "oak", "del", key, NULL);
+}
+
 static void
 add_tests (void)
 {
   g_test_add_func ("/system/table/same-for-all", test_all_see_the_same);
   g_test_add_func ("/system/table/limits", test_limits_are_told);
   g_test_add_func ("/system/table/after-a-job", test_a_job_leaves_outputs_and_heads);
+  g_test_add_func ("/system/table/ranks", test_ranks_use_the_table);
   g_test_add_func ("/system/table/expires", test_a_key_expires);
   g_test_add_func ("/system/table/watch", test_a_watcher_gets_a_line_for_each_change);
   g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);

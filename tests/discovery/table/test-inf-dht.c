@@ -1,6 +1,8 @@
+#include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "discovery/table/inf-dht-order-message.h"
 #include "discovery/table/inf-dht.h"
 #include "tests/discovery/link/link-fixture.h"
@@ -213,6 +215,29 @@ test_a_member_writes_in_its_own_name_only (Fixture *fixture, gconstpointer unuse
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
+static char *
+make_job_key (InfKeypair *submitter)
+{
+  guint8 id[INF_OWNED_ID_SIZE_BYTES];
+
+  inf_owned_id_draw (inf_keypair_get_peer_id (submitter), id);
+  g_autofree char *text = inf_base32_encode (id, sizeof id);
+  return g_strdup_printf ("job/%s/a", text);
+}
+
+static void
+test_a_jobs_keys_are_its_submitters (Fixture *fixture, gconstpointer unused)
+{
+  InfKeypair *member = fixture->member->keypair;
+  g_autoptr (InfKeypair) another = inf_keypair_generate ();
+  g_autofree char *own = make_job_key (member), *others = make_job_key (another);
+  g_autoptr (GError) error = NULL;
+
+  g_assert_cmpint (order (fixture, own, member, own, NULL), ==, INF_DHT_DONE);
+  order (fixture, others, member, others, &error);
+  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
+}
+
 static void
 test_a_reader_checks_whose_key_it_is (void)
 {
@@ -268,6 +293,9 @@ test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
     }
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_assert_cmpuint (n_tried, ==, 256);
+  g_clear_error (&error);
+  put (fixture, "user/0", text, &error); /* what is replaced makes room */
+  g_assert_no_error (error);
   g_assert_cmpint (order (fixture, "user/a", fixture->member->keypair, "user/a", NULL), ==,
                    INF_DHT_DONE);
 }
@@ -330,6 +358,7 @@ main (int argc, char **argv)
   ADD ("/table/watch", test_a_watch_ends_with_the_next_change);
   ADD ("/table/large", test_a_large_value_is_refused);
   ADD ("/table/own-name", test_a_member_writes_in_its_own_name_only);
+  ADD ("/table/job", test_a_jobs_keys_are_its_submitters);
   ADD ("/table/merge", test_owners_merge_every_put);
   ADD ("/table/quota", test_a_member_has_a_quota);
   g_test_add_func ("/table/whose-key", test_a_reader_checks_whose_key_it_is);

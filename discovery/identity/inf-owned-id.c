@@ -1,0 +1,52 @@
+#include "discovery/identity/inf-owned-id.h"
+
+#include "common/inf-sha256.h"
+
+#include <sodium.h>
+#include <string.h>
+
+/* An id of which everybody can tell whose it is, without having heard of it: its first half is
+ * random, and the second a hash of the first and the owner. */
+#define HALF_BYTES (INF_OWNED_ID_SIZE_BYTES / 2)
+
+static void
+hash_with_owner (const guint8 *half, const InfPeerId *owner,
+                 guint8 ret_digest[INF_SHA256_SIZE_BYTES])
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+
+  inf_sha256_update (hash, half, HALF_BYTES);
+  inf_sha256_update (hash, owner->bytes, sizeof owner->bytes);
+  inf_sha256_finish (hash, ret_digest);
+}
+
+/**
+ * inf_owned_id_draw:
+ * @owner: a peer
+ * @ret_id: (out): a new id of that peer's
+ */
+void
+inf_owned_id_draw (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES])
+{
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+
+  randombytes_buf (ret_id, HALF_BYTES);
+  hash_with_owner (ret_id, owner, digest);
+  memcpy (ret_id + HALF_BYTES, digest, HALF_BYTES);
+}
+
+/**
+ * inf_owned_id_is_of:
+ * @id: from anyone
+ * @owner: a peer
+ *
+ * Returns: whether it was drawn for that peer
+ */
+gboolean
+inf_owned_id_is_of (const guint8 id[INF_OWNED_ID_SIZE_BYTES], const InfPeerId *owner)
+{
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+
+  hash_with_owner (id, owner, digest);
+  return memcmp (id + HALF_BYTES, digest, HALF_BYTES) == 0;
+}
