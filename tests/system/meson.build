@@ -73,10 +73,8 @@ system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, gr
 
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']
-# promises times, so that nothing else shall have the machine meanwhile
-alone = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
-# All others must have ended before each of those begins: one after the other, they wait only once.
-alone_priority = 3
+# promise times, so that ./dev test lets nothing that computes run beside them
+timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 
 system_programs = {}
 foreach name, deps : system_tests
@@ -85,10 +83,10 @@ foreach name, deps : system_tests
   system_programs += {name: program}
   test_name = name.replace('inf-', 'grid-')
   test(test_name, program,
-    suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : []],
+    suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
+      name in timed ? 'timed' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-habits', 'inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
-    depends: system_depends, is_parallel: name not in alone,
-    priority: name in alone ? alone_priority : 1)
+    depends: system_depends, priority: 1)
 endforeach
 
 # a grid of which a part is updated
@@ -119,9 +117,8 @@ test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_ro
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 
 # a whole minute of standing still
-test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: 'slow',
-  protocol: 'tap', env: test_env, timeout: 150, depends: system_depends, is_parallel: false,
-    priority: alone_priority)
+test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: ['slow', 'timed'],
+  protocol: 'tap', env: test_env, timeout: 150, depends: system_depends)
 
 # files that take three minutes each way
 test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
@@ -144,26 +141,22 @@ test('grid-internet-slow', system_programs['inf-internet'], args: ['-m', 'slow',
 if has_apps and host_lab_test
   test('grid-host-app', python_gi, args: [host_lab_command, grid_payload],
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_host, app_schemas], is_parallel: false,
-    priority: alone_priority)
+    depends: [system_depends, infinity_host, app_schemas])
   # who gets another machine
   test('grid-host-move', python_gi, args: host_move_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [grid_programs, infinity_host, app_schemas], is_parallel: false,
-    priority: alone_priority)
+    depends: [grid_programs, infinity_host, app_schemas])
   # and a grid as one who runs jobs on it sees it
   test('grid-client-app', python_gi, args: client_lab_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, app_schemas], is_parallel: false,
-    priority: alone_priority)
+    depends: [system_depends, infinity_client, app_schemas])
   test('grid-client-work', python_gi,
     args: [client_work_command, task_programs[0], reference_sum_product, grid_payload],
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false,
-    priority: alone_priority)
+    depends: [system_depends, infinity_client, infinity_host, app_schemas],
+    priority: 1) # the longest
   # two people who use them
   test('grid-chat-apps', python_gi, args: chat_apps_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
-    depends: [system_depends, infinity_client, infinity_host, app_schemas], is_parallel: false,
-    priority: alone_priority)
+    depends: [system_depends, infinity_client, infinity_host, app_schemas])
 endif
