@@ -7,13 +7,17 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
-#include <gio/gunixsocketaddress.h>
+#include <arpa/inet.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define JSON_TYPE "application/json"
+#define IS_OWN "inf-is-own"
 
 /* How long a client may take, in seconds: for the head of a request, for its body, for reading some
  * more of the answer, and between two requests. Whoever does nothing has least, as they go first
@@ -27,13 +31,14 @@
 /* Of a request that is refused by its head, so much of the body is read and forgotten, as many
  * clients listen only then. */
 #define MAX_IGNORED_BYTES (16 * 1024 * 1024)
+/* A call keeps its descriptor until it is answered, though its client may have left. */
+#define MAX_CALLS (2 * INF_HTTP_MAX_CONNECTIONS)
 
 struct _InfHttpServer
 {
   gatomicrefcount ref_count; /* its owner, and every call */
   const InfHttpRoute *routes;
   const InfWebKey *key;
-  gboolean needs_token;
   gpointer user_data;
   GMainContext *main_context; /* where calls are answered */
   gboolean is_stopped;        /* main context */
@@ -46,6 +51,10 @@ struct _InfHttpServer
   GPtrArray *handshakes; /* the first messages of connections whose TLS is not set up yet */
   InfSoupLeaks *leaks;   /* NULL where it has none */
   guint16 port;
+  guint n_calls; /* that are not answered yet */
+
+  GMutex lock;
+  GHashTable *expected; /* addresses from which this process is connecting, as text */
 
   /* The last answer of a route that lets it be repeated */
   const InfHttpRoute *fresh_route;
@@ -66,6 +75,8 @@ server_unref (InfHttpServer *server)
   if (!g_atomic_ref_count_dec (&server->ref_count))
     return;
   g_bytes_unref (server->fresh_json);
+  g_hash_table_unref (server->expected);
+  g_mutex_clear (&server->lock);
   g_main_loop_unref (server->loop);
   g_main_context_unref (server->context);
   g_main_context_unref (server->main_context);
@@ -168,6 +179,7 @@ send_answer (gpointer user_data)
   SoupServerMessage *message = call->message;
   SoupMessageHeaders *headers = soup_server_message_get_response_headers (message);
 
+  server->n_calls--;
   if (!soup_server_message_get_socket (message)) /* the server is closing */
     {
       inf_http_call_free (call);
@@ -303,15 +315,20 @@ check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *re
   goffset size_bytes = soup_message_headers_get_content_length (headers);
 
   *ret_has_object = is_json && g_str_equal (route->method, "POST");
-  *ret_why = "a body is JSON, and its Content-Type says so";
+  *ret_why = g_str_equal (route->method, "PUT")
+                 ? "a value's Content-Type is application/octet-stream, or application/json"
+                 : "a body is JSON, and its Content-Type says so";
   if (takes_body && !is_json
       && (!type || !route->body_type || g_ascii_strcasecmp (type, route->body_type) != 0))
     return SOUP_STATUS_UNSUPPORTED_MEDIA_TYPE;
   *ret_why = "a body's length is told by Content-Length";
   if (soup_message_headers_get_encoding (headers) == SOUP_ENCODING_CHUNKED)
     return SOUP_STATUS_LENGTH_REQUIRED;
-  *ret_why = "a body has at most 4 MiB";
-  if (size_bytes < 0 || size_bytes > INF_HTTP_MAX_BODY_BYTES)
+  *ret_why
+      = route->max_body_bytes ? "the body is too long for this path" : "a body has at most 4 MiB";
+  if (size_bytes < 0
+      || (gsize)size_bytes
+             > (route->max_body_bytes ? route->max_body_bytes : INF_HTTP_MAX_BODY_BYTES))
     return SOUP_STATUS_REQUEST_ENTITY_TOO_LARGE;
   return 0;
 }
@@ -364,6 +381,18 @@ dup_remote_address (SoupServerMessage *message)
                                             : g_strdup ("");
 }
 
+/* Looked at when a connection is accepted, and good for that one alone. */
+static void
+note_if_own (InfHttpServer *server, SoupServerMessage *message)
+{
+  g_mutex_lock (&server->lock);
+  g_autofree char *address
+      = g_hash_table_size (server->expected) > 0 ? dup_remote_address (message) : NULL;
+  if (address && g_hash_table_remove (server->expected, address))
+    g_object_set_data (G_OBJECT (soup_server_message_get_socket (message)), IS_OWN, server);
+  g_mutex_unlock (&server->lock);
+}
+
 /* All that the head of a request tells is looked at before its body is read. */
 static void
 on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTable *query,
@@ -413,9 +442,11 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
               "NotFound", "that can't be asked for; /api/openapi.json lists what can");
       return;
     }
-  InfWebCaller caller = server->needs_token ? inf_http_access_identify (
-                            server->key, &claims, g_get_real_time () / G_USEC_PER_SEC, &node)
-                                            : INF_WEB_CALLER_OWNER;
+  InfWebCaller caller
+      = g_object_get_data (G_OBJECT (soup_server_message_get_socket (message)), IS_OWN)
+            ? INF_WEB_CALLER_OWNER
+            : inf_http_access_identify (server->key, &claims, g_get_real_time () / G_USEC_PER_SEC,
+                                        &node);
   if (caller < route->caller)
     {
       refuse (message,
@@ -432,6 +463,12 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
     }
   if (repeat_answer (server, route, message))
     return;
+  if (server->n_calls >= MAX_CALLS)
+    {
+      refuse (message, SOUP_STATUS_SERVICE_UNAVAILABLE, "Refused",
+              "too many requests wait for their answers; ask again later");
+      return;
+    }
   if (!only_reads)
     {
       give (server, message, BODY_S);
@@ -473,6 +510,7 @@ on_request (SoupServer *soup, SoupServerMessage *message, const char *path, GHas
       inf_http_call_free (call);
       return;
     }
+  server->n_calls++;
   call->server = server_ref (server);
   call->message = g_object_ref (message);
   soup_server_message_pause (message);
@@ -501,6 +539,7 @@ note_handshake (InfHttpServer *server, SoupServerMessage *message)
 static void
 on_started (SoupServer *soup, SoupServerMessage *message, InfHttpServer *server)
 {
+  note_if_own (server, message);
   if (soup_server_is_https (soup))
     note_handshake (server, message);
   if (server->leaks)
@@ -551,11 +590,6 @@ listen_at (InfHttpServer *server, const InfHttpPlace *place, guint16 port, GErro
 {
   SoupServerListenOptions options = place->certificate ? SOUP_SERVER_LISTEN_HTTPS : 0;
 
-  if (place->socket_path)
-    {
-      g_autoptr (GSocketAddress) path = g_unix_socket_address_new (place->socket_path);
-      return soup_server_listen (server->soup, path, options, error);
-    }
   if (!place->address)
     return listen_on_loopback (server->soup, port, options, error);
   if (g_str_equal (place->address, "0.0.0.0") || g_str_equal (place->address, "::"))
@@ -616,7 +650,7 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
     }
   let_more_wait (server->soup);
   server->leaks = inf_soup_leaks_new ();
-  server->port = place->socket_path ? 0 : read_port (server->soup);
+  server->port = read_port (server->soup);
   return TRUE;
 }
 
@@ -666,8 +700,9 @@ inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes, cons
 
   g_atomic_ref_count_init (&server->ref_count);
   server->routes = routes;
+  g_mutex_init (&server->lock);
+  server->expected = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   server->key = key;
-  server->needs_token = !place->socket_path;
   server->user_data = user_data;
   server->main_context = g_main_context_ref_thread_default ();
   server->context = g_main_context_new ();
@@ -716,4 +751,42 @@ guint16
 inf_http_server_get_port (InfHttpServer *server)
 {
   return server->port;
+}
+
+/**
+ * inf_http_server_connect:
+ * @server: a server for this machine alone
+ * @error: #INF_ERROR_REFUSED
+ *
+ * The server knows the connection by where it comes from: one of this machine's millions of
+ * addresses, drawn for it. (With a Unix socket, libsoup 3.2 fails on a request without a Host.)
+ *
+ * Returns: (transfer full): a non-blocking socket that is being connected, on which whoever asks is
+ *   taken for the owner; -1 on failure
+ */
+int
+inf_http_server_connect (InfHttpServer *server, GError **error)
+{
+  const guint32 drawn = 0x7f010000 + randombytes_uniform (0xfe0000);
+  const struct sockaddr_in from = { .sin_family = AF_INET, .sin_addr.s_addr = htonl (drawn) };
+  const struct sockaddr_in to = { .sin_family = AF_INET,
+                                  .sin_addr.s_addr = htonl (INADDR_LOOPBACK),
+                                  .sin_port = htons (server->port) };
+  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), one = 1;
+  char text[INET_ADDRSTRLEN];
+
+  g_mutex_lock (&server->lock);
+  gboolean ok
+      = fd >= 0 && setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one) == 0
+        && bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
+        && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS);
+  if (ok)
+    g_hash_table_add (server->expected,
+                      g_strdup (inet_ntop (AF_INET, &from.sin_addr, text, sizeof text)));
+  else
+    g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "no connection: %s", g_strerror (errno));
+  g_mutex_unlock (&server->lock);
+  if (!ok && fd >= 0)
+    close (fd);
+  return ok ? fd : -1;
 }

@@ -34,6 +34,7 @@ typedef struct _InfHttpCall InfHttpCall;
  * @answer: answers a call, in the main context
  * @fresh_ms: of a route that always answers with a JSON text, the same for all: for how long that
  *   is repeated without asking the main thread
+ * @max_body_bytes: 0: %INF_HTTP_MAX_BODY_BYTES
  *
  * One thing that can be asked for.
  */
@@ -45,6 +46,7 @@ typedef struct
   const char *body_type;
   void (*answer) (InfHttpCall *call, gpointer user_data);
   guint fresh_ms;
+  gsize max_body_bytes;
 } InfHttpRoute;
 
 #define INF_HTTP_MAX_BODY_BYTES (4 * 1024 * 1024)
@@ -55,21 +57,19 @@ typedef struct
  *   machine alone
  * @port: the port to try first; another where it is taken
  * @certificate: (nullable): for TLS; %NULL for plain HTTP
- * @socket_path: (nullable): a Unix socket to be made, in the place of all that. Who reaches it
- * needs no token
  */
 typedef struct
 {
   const char *address;
   guint16 port;
   GTlsCertificate *certificate;
-  const char *socket_path;
 } InfHttpPlace;
 
 InfHttpServer *inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes,
                                     const InfWebKey *key, gpointer user_data, GError **error);
 void inf_http_server_free (InfHttpServer *server);
 guint16 inf_http_server_get_port (InfHttpServer *server);
+int inf_http_server_connect (InfHttpServer *server, GError **error);
 
 /* What was asked */
 const char *inf_http_call_get_name (InfHttpCall *call);

@@ -1,36 +1,28 @@
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-base32.h"
-#include "common/inf-error.h"
-
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 /* The table for the ranks of jobs that were submitted here. They connect to a port of their
  * launcher, and the job network brings that to this node:
  *
- *   rank ── its host ══ link ══ InfJobNet ── Unix socket ── a server for that job alone
+ *   rank ── its host ══ link ══ InfJobNet ── a server for that job alone
  *
- * So a host, whom nobody trusts, is served nothing but the table, and can crowd out nobody but the
- * job that it takes part in. A server is made when a rank first asks, and ends with the attempt. */
-
-#define SOCKET_NAME "ranks"
+ * So a host, whom nobody trusts, is served nothing but the table, and takes no connections from
+ * the owner or from other jobs. A server is made when a rank first asks, and ends with the attempt.
+ */
 
 static const InfHttpRoute routes[] = {
   { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_keys },
   { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_entry },
-  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_answer_putting },
+  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_answer_putting,
+    .max_body_bytes = INF_DHT_VALUE_MAX_BYTES },
   { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_deleting },
   { NULL },
 };
 
 typedef struct
 {
-  InfWeb web;    /* its node, server and key prefix */
-  int socket_fd; /* the only way to the socket, which has no name any more */
+  InfWeb web; /* its node, server and key prefix */
   GCancellable *attempt;
   gulong ended_id;
 } JobServer;
@@ -42,30 +34,10 @@ job_server_free (JobServer *self)
   g_object_unref (self->attempt);
   inf_http_server_free (self->web.server);
   g_free (self->web.key_prefix);
-  if (self->socket_fd >= 0)
-    close (self->socket_fd);
   g_free (self);
 }
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (JobServer, job_server_free)
-
-/* Takes the name at once: nobody else finds the socket, and a killed node leaves none. */
-static gboolean
-start_server (JobServer *self, const InfWebKey *key, GError **error)
-{
-  int dir_fd = open (inf_node_get_state_dir (self->web.node), O_PATH | O_DIRECTORY | O_CLOEXEC);
-  /* the directory's own path may be longer than a socket address holds */
-  g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d/" SOCKET_NAME, dir_fd);
-  const InfHttpPlace place = { .socket_path = path };
-
-  unlink (path);
-  self->web.server = inf_http_server_new (&place, routes, key, &self->web, error);
-  self->socket_fd = open (path, O_PATH | O_CLOEXEC);
-  unlink (path);
-  if (dir_fd >= 0)
-    close (dir_fd);
-  return self->web.server != NULL;
-}
 
 static void
 on_attempt_ended (GCancellable *attempt, InfWeb *web)
@@ -85,7 +57,9 @@ ensure_server (InfWeb *web, const guint8 *job_id, GCancellable *attempt, GError 
   self->web.node = web->node;
   self->web.key_prefix = g_strdup_printf ("job/%s/", id);
   self->attempt = g_object_ref (attempt);
-  if (!start_server (self, web->key, error))
+  self->web.server
+      = inf_http_server_new (&(InfHttpPlace){ 0 }, routes, web->key, &self->web, error);
+  if (!self->web.server)
     return NULL;
   self->ended_id = g_signal_connect (attempt, "cancelled", G_CALLBACK (on_attempt_ended), web);
   g_hash_table_insert (web->job_servers, attempt, self);
@@ -96,19 +70,8 @@ static int
 connect_rank (const guint8 *job_id, GCancellable *attempt, gpointer web, GError **error)
 {
   JobServer *server = ensure_server (web, job_id, attempt, error);
-  struct sockaddr_un address = { .sun_family = AF_UNIX };
 
-  if (!server)
-    return -1;
-  g_snprintf (address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", server->socket_fd);
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd >= 0 && connect (fd, (struct sockaddr *)&address, sizeof address) == 0)
-    return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "the table can't be reached: %s",
-               g_strerror (errno));
-  if (fd >= 0)
-    close (fd);
-  return -1;
+  return server ? inf_http_server_connect (server->web.server, error) : -1;
 }
 
 /* Each time that the node connects, it has another job network. */

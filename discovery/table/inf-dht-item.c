@@ -146,6 +146,13 @@ inf_dht_key_check (const char *key, GError **error)
   return FALSE;
 }
 
+/* Returns: whether the hosts of a job may have had a say in what @key has */
+gboolean
+inf_dht_key_is_of_job (const char *key)
+{
+  return g_str_has_prefix (key, "job/");
+}
+
 static gboolean
 may_write_peer (const char *key, const InfPeerId *writer, GError **error)
 {
@@ -188,5 +195,5 @@ inf_dht_key_may_write (const char *key, const InfPeerId *writer, GError **error)
 {
   if (g_str_has_prefix (key, "peer/"))
     return may_write_peer (key, writer, error);
-  return !g_str_has_prefix (key, "job/") || may_write_job (key, writer, error);
+  return !inf_dht_key_is_of_job (key) || may_write_job (key, writer, error);
 }

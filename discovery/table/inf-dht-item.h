@@ -34,6 +34,7 @@ gboolean inf_dht_item_peek (GBytes *bytes, InfPeerId *ret_writer, guint32 *ret_t
                             GError **error);
 
 gboolean inf_dht_key_check (const char *key, GError **error);
+gboolean inf_dht_key_is_of_job (const char *key);
 gboolean inf_dht_key_may_write (const char *key, const InfPeerId *writer, GError **error);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtItem, inf_dht_item_clear)

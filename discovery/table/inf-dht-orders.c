@@ -14,7 +14,11 @@
 #define WATCH_TIMEOUT_MS 60000
 #define WATCH_S 50
 #define MAX_WATCHES 1024
-/* Of each member's values, at each of their owners */
+/* A link carries 256 calls at a time, and those that wait for a change must leave room for all
+ * others. Further watches of this node ask again and again. */
+#define MAX_WAITING_CALLS 128
+#define POLL_MS 1000
+/* Of each member's values, at each of their owners; as much again for those of its jobs */
 #define QUOTA_BYTES (16 * 1024 * 1024)
 
 /* An order of this node */
@@ -83,11 +87,11 @@ begin_again (gpointer user_data)
 }
 
 static void
-ask_again_later (GTask *task)
+ask_again_later (GTask *task, guint delay_ms)
 {
   Ask *ask = g_task_get_task_data (task);
 
-  ask->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, AGAIN_MS, begin_again, g_object_ref (task),
+  ask->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, delay_ms, begin_again, g_object_ref (task),
                                    g_object_unref);
 }
 
@@ -152,7 +156,7 @@ try_next_owner (GTask *task)
       /* Others may keep the table by now. */
       inf_dht_news_ask_around (ask->dht);
       ask->n_owners = 0;
-      ask_again_later (task);
+      ask_again_later (task, AGAIN_MS);
     }
 }
 
@@ -167,15 +171,24 @@ fail_owner (GTask *task, GError *error)
 }
 
 static void
+look_again_later (GTask *task, guint delay_ms)
+{
+  Ask *ask = g_task_get_task_data (task);
+
+  ask->give_up_us = g_get_monotonic_time () + PATIENCE_US;
+  ask->n_owners = 0;
+  ask_again_later (task, delay_ms);
+}
+
+static void
 on_changed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   Ask *ask = g_task_get_task_data (task);
   g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, NULL);
 
-  ask->give_up_us = g_get_monotonic_time () + PATIENCE_US;
-  ask->n_owners = 0;
-  ask_again_later (task);
+  ask->dht->n_waiting_calls--;
+  look_again_later (task, AGAIN_MS);
 }
 
 static void
@@ -185,6 +198,7 @@ wait_for_change (GTask *task)
   g_autoptr (InfEndpoint) endpoint = inf_dht_find_endpoint (ask->dht, &ask->owners[ask->owner]);
   g_autoptr (GBytes) bytes = inf_dht_order_encode (&ask->order);
 
+  ask->dht->n_waiting_calls++;
   inf_links_call_async (ask->dht->links, endpoint, INF_DHT_METHOD_WATCH, bytes, WATCH_TIMEOUT_MS,
                         g_task_get_cancellable (task), on_changed, g_object_ref (task));
 }
@@ -197,10 +211,12 @@ take_outcome (GTask *task, const InfDhtOutcome *outcome)
   switch (outcome->result)
     {
     case INF_DHT_DONE:
-      if (ask->is_watch && current_version (&outcome->state) == ask->order.if_version)
+      if (!ask->is_watch || current_version (&outcome->state) != ask->order.if_version)
+        return_state (task, &outcome->state, FALSE);
+      else if (ask->dht->n_waiting_calls < MAX_WAITING_CALLS)
         wait_for_change (task);
       else
-        return_state (task, &outcome->state, FALSE);
+        look_again_later (task, POLL_MS);
       break;
     case INF_DHT_ABSENT:
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND, "the table has no %s",
@@ -649,7 +665,8 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
                    order->key);
       return FALSE;
     }
-  guint64 used_bytes = inf_dht_replica_get_used_bytes (self->replica, caller);
+  guint64 used_bytes
+      = inf_dht_replica_get_used_bytes (self->replica, caller, inf_dht_key_is_of_job (order->key));
   if (inf_dht_replica_peek (self->replica, order->key, &old) && old.item
       && inf_peer_id_equal (&old.writer, caller))
     used_bytes -= g_bytes_get_size (old.item);
@@ -658,8 +675,9 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
   if (is_merged (self, order->key) || used_bytes + g_bytes_get_size (order->item) <= QUOTA_BYTES)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "no room for %s: each member may have %d MiB of values at each owner; delete some",
-               order->key, QUOTA_BYTES / 1024 / 1024);
+               "no room for %s: %s may have %d MiB of values at each owner; delete some",
+               order->key, inf_dht_key_is_of_job (order->key) ? "a member's jobs" : "each member",
+               QUOTA_BYTES / 1024 / 1024);
   return FALSE;
 }
 

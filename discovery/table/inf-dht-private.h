@@ -33,6 +33,7 @@ G_BEGIN_DECLS
  * @local_votes: what this node asks of itself
  * @early: of GTask: what was asked for before the store was read
  * @watches: calls that wait for a key to change
+ * @n_waiting_calls: those of this node that do so, here or elsewhere
  * @merged_prefix: (nullable): of the keys that @merge is for
  * @proof: (nullable): that this epoch was decided on
  * @reports: (element-type InfPeerId InfDhtReport): what others say about themselves
@@ -70,6 +71,7 @@ struct _InfDht
   gboolean is_voting;
   GPtrArray *early;
   GPtrArray *watches;
+  guint n_waiting_calls;
   const char *merged_prefix;
   InfDhtMergeFunc merge;
 

@@ -4,6 +4,7 @@
 #include "common/inf-sha256.h"
 #include "common/inf-wire.h"
 #include "discovery/table/inf-dht-codec.h"
+#include "discovery/table/inf-dht-item.h"
 
 #include <string.h>
 
@@ -69,8 +70,8 @@ struct _InfDhtReplica
   guint64 ceiling;
   guint64 safe_after; /* the write after which epoch and ceiling are on disk */
   guint n_bare_promises;
-  GHashTable *due;  /* Register, those with a due_us */
-  GHashTable *used; /* InfPeerId → guint64, bytes */
+  GHashTable *due;     /* Register, those with a due_us */
+  GHashTable *used[2]; /* InfPeerId → guint64, bytes: of its own keys, and of its jobs' */
 };
 
 static void
@@ -116,7 +117,8 @@ inf_dht_replica_new (const InfPeerId *self, const InfPeerId *founder, guint64 ne
   replica->changed = changed;
   replica->user_data = user_data;
   replica->due = g_hash_table_new (NULL, NULL);
-  replica->used = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  for (guint i = 0; i < G_N_ELEMENTS (replica->used); i++)
+    replica->used[i] = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   inf_dht_epoch_init_first (&replica->epoch, founder);
   for (guint i = 0; i <= INF_DHT_N_SHARDS; i++)
     replica->shards[i].registers = registers_new ();
@@ -131,7 +133,8 @@ inf_dht_replica_free (InfDhtReplica *replica)
   for (guint i = 0; i <= INF_DHT_N_SHARDS; i++)
     g_tree_unref (replica->shards[i].registers);
   g_hash_table_unref (replica->due);
-  g_hash_table_unref (replica->used);
+  for (guint i = 0; i < G_N_ELEMENTS (replica->used); i++)
+    g_hash_table_unref (replica->used[i]);
   g_free (replica);
 }
 
@@ -191,9 +194,10 @@ inf_dht_replica_is_owner (const InfDhtReplica *replica, guint shard)
 }
 
 guint64
-inf_dht_replica_get_used_bytes (const InfDhtReplica *replica, const InfPeerId *writer)
+inf_dht_replica_get_used_bytes (const InfDhtReplica *replica, const InfPeerId *writer,
+                                gboolean by_jobs)
 {
-  const guint64 *used = g_hash_table_lookup (replica->used, writer);
+  const guint64 *used = g_hash_table_lookup (replica->used[by_jobs ? 1 : 0], writer);
 
   return used ? *used : 0;
 }
@@ -284,20 +288,21 @@ load_epoch (InfDhtReplica *self, GBytes *row, GError **error)
 static void
 count_used (InfDhtReplica *self, const Register *reg, int sign)
 {
+  GHashTable *writers = self->used[inf_dht_key_is_of_job (reg->key) ? 1 : 0];
   guint64 *used;
 
   if (!reg->state.item)
     return;
-  used = g_hash_table_lookup (self->used, &reg->state.writer);
+  used = g_hash_table_lookup (writers, &reg->state.writer);
   if (!used)
     {
       used = g_new0 (guint64, 1);
-      g_hash_table_insert (self->used, inf_peer_id_copy (&reg->state.writer), used);
+      g_hash_table_insert (writers, inf_peer_id_copy (&reg->state.writer), used);
     }
   gsize size = strlen (reg->key) + g_bytes_get_size (reg->state.item);
   *used = sign > 0 ? *used + size : *used - size;
   if (*used == 0)
-    g_hash_table_remove (self->used, &reg->state.writer);
+    g_hash_table_remove (writers, &reg->state.writer);
 }
 
 static void

@@ -101,7 +101,8 @@ inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
     return sandbox;
   for (guint i = 0; i < G_N_ELEMENTS (variables); i++)
     inf_sandbox_config_set_env (config, variables[i], PROXY_URL);
-  inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.0/16");
+  /* the launcher, which has the table, once more for programs that know no networks */
+  inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.1,10.77.0.0/16");
   if (g_file_test (CERTIFICATES, G_FILE_TEST_IS_DIR))
     inf_sandbox_config_add_bind (config, CERTIFICATES, CERTIFICATES);
   inf_sandbox_set_proxy_func (sandbox, on_proxy_socket, lease);

@@ -3,8 +3,8 @@
 #include "common/inf-error.h"
 #include "grid/mpi/inf-launch.h"
 #include "grid/mpi/inf-lone-command.h"
-#include "grid/net/inf-job-net.h"
 #include "grid/mpi/inf-mpiexec-output.h"
+#include "grid/net/inf-job-net.h"
 
 #include <errno.h>
 #include <fcntl.h>

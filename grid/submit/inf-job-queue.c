@@ -2,12 +2,12 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "discovery/identity/inf-owned-id.h"
 #include "common/inf-tree.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-dispatcher.h"
-#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/inf-job-log.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

@@ -188,6 +188,28 @@ test_ranks_use_the_table (void)
   grid_must (grid, "oak", "del", key, NULL);
 }
 
+/* More wait for a change than a link carries calls, and all are gone before there is one. */
+static void
+test_ranks_that_misbehave_hold_up_nobody (void)
+{
+  static const char script[]
+      = "ask () { exec 3<>/dev/tcp/10.77.0.1/7849; printf \"$1\\r\\n\\r\\n\" >&3; }\n"
+        "version='HTTP/1.1\\r\\nHost: 10.77.0.1'\n"
+        "ask 'GET /api/table/user/a HTTP/1.0'; head -c 12 <&3\n"
+        "ask \"PUT /api/table/job/$INFINITY_JOB/a $version\\r\\nContent-Type: application/json"
+        "\\r\\nExpect: 100-continue\\r\\nContent-Length: 65537\"; head -c 12 <&3\n"
+        "for i in $(seq 300); do ask \"GET /api/table/user/a?after=0 $version\"; done\n"
+        "head -c 12 <&3\n";
+  g_autoptr (Grid) grid = grid_start (2);
+
+  /* the founder keeps the table, so each wait of elm's is a call on the link that its job needs */
+  g_autoptr (GridResult) result
+      = grid_call (grid, "elm", "run", "--quiet", "--host", "oak", "/bin/bash", "-c", script, NULL);
+  g_assert_cmpstr (result->out, ==, "HTTP/1.0 403HTTP/1.1 413HTTP/1.1 503");
+  g_assert_cmpint (result->status, ==, 0);
+  grid_must (grid, "elm", "put", "user/b", "1", NULL);
+}
+
 static void
 add_tests (void)
 {
@@ -195,6 +217,7 @@ add_tests (void)
   g_test_add_func ("/system/table/limits", test_limits_are_told);
   g_test_add_func ("/system/table/after-a-job", test_a_job_leaves_outputs_and_heads);
   g_test_add_func ("/system/table/ranks", test_ranks_use_the_table);
+  g_test_add_func ("/system/table/hostile-ranks", test_ranks_that_misbehave_hold_up_nobody);
   g_test_add_func ("/system/table/expires", test_a_key_expires);
   g_test_add_func ("/system/table/watch", test_a_watcher_gets_a_line_for_each_change);
   g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);

@@ -233,6 +233,7 @@ test_a_jobs_keys_are_its_submitters (Fixture *fixture, gconstpointer unused)
   g_autofree char *own = make_job_key (member), *others = make_job_key (another);
   g_autoptr (GError) error = NULL;
 
+  put (fixture, "user/a", "1", NULL); /* by then the table is ready */
   g_assert_cmpint (order (fixture, own, member, own, NULL), ==, INF_DHT_DONE);
   order (fixture, others, member, others, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
@@ -295,6 +296,9 @@ test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
   g_assert_cmpuint (n_tried, ==, 256);
   g_clear_error (&error);
   put (fixture, "user/0", text, &error); /* what is replaced makes room */
+  g_assert_no_error (error);
+  g_autofree char *job_key = make_job_key (fixture->founder->keypair);
+  put (fixture, job_key, text, &error); /* jobs have their own */
   g_assert_no_error (error);
   g_assert_cmpint (order (fixture, "user/a", fixture->member->keypair, "user/a", NULL), ==,
                    INF_DHT_DONE);
