@@ -828,7 +828,7 @@
 
     An event is an a{sv} with its kind under `event` s. Of a message:
       said              to all in the room               told              to one alone: `whom` s and `way` s when this node told it
-      muted, unmuted, removed, readmitted                by the room's founder: `whom` s is a short id, the text a reason
+      muted, unmuted, removed, readmitted                by the room's founder: `whom` s is a short id, `whom-name` s its name where known, the text a reason
       id s, name s      whose it is; `name` is missing in one's own that was told
       own b             written on this node             text s
       time-unix x       when the room took it            number t          its place in the room; not of one that was told

@@ -21,9 +21,8 @@
 #define TYPE_INTERVAL_US (2 * G_USEC_PER_SEC)
 #define TYPING_SHOWN_MS 4000
 #define FOUND_LIMIT 50
-/* What a room takes from one who goes on and on */
-#define BURST_LINES 15
-#define PACE_MS 250
+/* Who leaves a terminal waits so long for the room to take the last line. */
+#define LEAVING_MS 2000
 
 typedef struct
 {
@@ -47,9 +46,9 @@ typedef struct
   GString *input; /* of a pipe: not said yet */
   gboolean input_ended;
   char *waiting; /* what the room has not taken yet; NULL for nothing */
-  guint n_lines;
+  gboolean is_searching;
   guint source;
-  guint pace_timer;
+  guint leaving_timer;
 } Talk;
 
 static void read_on (Talk *talk);
@@ -112,33 +111,36 @@ show_typing (Talk *talk, const char *name)
   talk->typing_timer = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, talk);
 }
 
-static void
-take_turn (Talk *talk)
-{
-  g_clear_pointer (&talk->waiting, g_free);
-  read_on (talk);
-}
-
-static gboolean
-on_pace (gpointer user_data)
-{
-  Talk *talk = user_data;
-
-  talk->pace_timer = 0;
-  take_turn (talk);
-  return G_SOURCE_REMOVE;
-}
-
 /* @text has arrived, or never will. Another visit of this node may have said something too. */
 static void
 line_is_done (Talk *talk, const char *text)
 {
-  if (!talk->waiting || !g_str_equal (talk->waiting, text) || talk->pace_timer)
+  if (!talk->waiting || !g_str_equal (talk->waiting, text))
     return;
-  if (talk->n_lines > BURST_LINES)
-    talk->pace_timer = g_timeout_add (PACE_MS, on_pace, talk);
+  g_clear_pointer (&talk->waiting, g_free);
+  if (talk->leaving_timer)
+    g_main_loop_quit (talk->loop);
+  read_on (talk);
+}
+
+static gboolean
+on_left_unanswered (gpointer user_data)
+{
+  Talk *talk = user_data;
+
+  talk->leaving_timer = 0;
+  complain (talk, "the room has not taken your last line; it may be lost");
+  g_main_loop_quit (talk->loop);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+leave (Talk *talk)
+{
+  if (talk->waiting && !talk->leaving_timer)
+    talk->leaving_timer = g_timeout_add (LEAVING_MS, on_left_unanswered, talk);
   else
-    take_turn (talk);
+    g_main_loop_quit (talk->loop);
 }
 
 static void
@@ -280,27 +282,43 @@ print_people (Talk *talk)
 }
 
 static void
+print_found (Talk *talk, GVariant *events)
+{
+  for (gsize i = 0; i < g_variant_n_children (events); i++)
+    {
+      g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
+      g_autofree char *text = inf_chat_text_of_event (event, g_get_real_time ());
+      print (talk, text);
+    }
+  print (talk, g_variant_n_children (events) ? "· (that was found)" : "· nothing was found");
+}
+
+static void
 on_search_done (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Talk *talk = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) events = NULL;
 
-  if (!inf_dbus_chat1_call_search_finish (INF_DBUS_CHAT1 (source), &events, result, &error))
+  if (talk->is_over)
+    return;
+  if (inf_dbus_chat1_call_search_finish (INF_DBUS_CHAT1 (source), &events, result, &error))
+    print_found (talk, events);
+  else
     {
       g_dbus_error_strip_remote_error (error);
-      if (!talk->is_over)
-        complain (talk, error->message);
-      return;
+      complain (talk, error->message);
     }
-  for (gsize i = 0; i < g_variant_n_children (events) && !talk->is_over; i++)
-    {
-      g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autofree char *text = inf_chat_text_of_event (event, g_get_real_time ());
-      print (talk, text);
-    }
-  if (!talk->is_over)
-    print (talk, g_variant_n_children (events) ? "· (that was found)" : "· nothing was found");
+  talk->is_searching = FALSE;
+  read_on (talk);
+}
+
+static void
+search (Talk *talk, const char *text)
+{
+  talk->is_searching = TRUE;
+  inf_dbus_chat1_call_search (talk->chat, talk->room, text, 0, FOUND_LIMIT, NULL, on_search_done,
+                              talk);
 }
 
 /* Returns: whether @line is an order that was carried out, or complained about */
@@ -326,11 +344,9 @@ obey (Talk *talk, const char *line)
   if (g_str_equal (words[0], "/who"))
     print_people (talk);
   else if (g_str_equal (words[0], "/search"))
-    inf_dbus_chat1_call_search (talk->chat, talk->room,
-                                n_words > 1 ? line + strlen ("/search ") : "", 0, FOUND_LIMIT, NULL,
-                                on_search_done, talk);
+    search (talk, n_words > 1 ? line + strlen ("/search ") : "");
   else if (g_str_equal (words[0], "/quit"))
-    g_main_loop_quit (talk->loop);
+    leave (talk);
   else if (g_str_equal (words[0], "/help"))
     print (talk, help);
   else
@@ -356,7 +372,7 @@ on_screen (const char *line, gpointer user_data)
   gint64 now_us = g_get_monotonic_time ();
 
   if (!line)
-    g_main_loop_quit (talk->loop);
+    leave (talk);
   else if (!talk->is_in)
     {
       if (*line)
@@ -410,7 +426,7 @@ read_on (Talk *talk)
 {
   if (talk->screen || talk->is_over || !talk->is_in)
     return;
-  while (!talk->waiting)
+  while (!talk->waiting && !talk->is_searching)
     {
       g_autofree char *line = next_line (talk);
       if (!line && talk->input_ended)
@@ -419,7 +435,6 @@ read_on (Talk *talk)
         talk->source = g_unix_fd_add (STDIN_FILENO, G_IO_IN | G_IO_HUP, on_input, talk);
       if (!line)
         return;
-      talk->n_lines++;
       if (*line)
         enter_line (talk, line);
     }
@@ -439,7 +454,7 @@ talk_clear (Talk *talk)
   g_clear_pointer (&talk->screen, inf_chat_screen_free);
   g_clear_handle_id (&talk->source, g_source_remove);
   g_clear_handle_id (&talk->typing_timer, g_source_remove);
-  g_clear_handle_id (&talk->pace_timer, g_source_remove);
+  g_clear_handle_id (&talk->leaving_timer, g_source_remove);
   g_signal_handlers_disconnect_by_data (talk->chat, talk);
   g_main_loop_unref (talk->loop);
   g_hash_table_unref (talk->people);

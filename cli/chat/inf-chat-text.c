@@ -52,10 +52,10 @@ text_below (const char *head, const char *text)
 static char *
 order_text (GVariant *event)
 {
-  const char *why = lookup_text (event, "text");
+  const char *why = lookup_text (event, "text"), *whom = lookup_text (event, "whom-name");
 
   return g_strdup_printf ("· %s %s %s%s%s", lookup_text (event, "name"),
-                          lookup_text (event, "event"), lookup_text (event, "whom"),
+                          lookup_text (event, "event"), *whom ? whom : lookup_text (event, "whom"),
                           *why ? ": " : "", why);
 }
 

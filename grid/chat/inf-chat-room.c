@@ -20,6 +20,10 @@
 #define ANSWER_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define ABSENCE_US (5 * G_USEC_PER_SEC)
 #define TYPING_INTERVAL_US G_USEC_PER_SEC
+/* What comes too fast waits for its turn, up to so much of one guest: a page that was pasted. */
+#define MAX_HELD 64
+#define MAX_HELD_BYTES (4 * INF_CHAT_MAX_FRAME_BYTES)
+#define HELD_AGAIN_US (G_USEC_PER_SEC / 5)
 /* Who goes on after so many refusals in a row is no person, and stays out for a while. */
 #define MAX_REFUSALS 100
 #define BAN_US (60 * G_USEC_PER_SEC)
@@ -50,6 +54,9 @@ typedef struct
   guint64 told_reached;
   gint64 typed_unix_us;
   guint n_refusals;
+  GQueue held; /* of InfChatMessage */
+  gsize held_bytes;
+  gint64 held_until_unix_us;
 } Guest;
 
 struct _InfChatRoom
@@ -94,6 +101,7 @@ guest_free (gpointer data)
   Guest *guest = data;
 
   g_clear_pointer (&guest->certificate, inf_certificate_unref);
+  g_queue_clear_full (&guest->held, (GDestroyNotify)inf_chat_message_free);
   g_free (guest);
 }
 
@@ -612,29 +620,13 @@ send_away_all_of (InfChatRoom *room, const InfPeerId *peer)
     }
 }
 
+/* Takes @said, whose turn it is. */
 static void
-say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
+publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_unix_us)
 {
-  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
-  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
+  g_autoptr (InfChatMessage) message = said;
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
 
-  if (!message)
-    {
-      send_away (room, guest, INF_ERROR_INVALID, error->message);
-      return;
-    }
-  if (is_known (room, message))
-    return;
-  /* before the signature, which costs more than all the rest */
-  if (!inf_chat_pace_take (ensure_pace (room, &guest->peer, now_unix_us), strlen (message->text),
-                           now_unix_us))
-    {
-      refuse (room, guest, message->number, "not sent: you are too fast; wait a moment",
-              now_unix_us);
-      return;
-    }
   /* Others would take this room for a false one if it passed on what no member has said. */
   if (!inf_membership_check_certificate (room->membership, guest->certificate, now_unix_us, &error))
     {
@@ -659,6 +651,50 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   if (entry->message->verb == INF_CHAT_REMOVED)
     send_away_all_of (room, &entry->message->subject);
   tell_reached (room);
+}
+
+/* The pace comes before the signature, which costs more than all the rest. */
+static void
+publish_held (InfChatRoom *room, Guest *guest, gint64 now_unix_us)
+{
+  InfChatPace *pace = ensure_pace (room, &guest->peer, now_unix_us);
+  InfChatMessage *message;
+
+  while (guest->state == IN && (message = g_queue_peek_head (&guest->held)))
+    {
+      gboolean is_new = !is_known (room, message);
+
+      if (is_new && !inf_chat_pace_take (pace, strlen (message->text), now_unix_us))
+        break;
+      g_queue_pop_head (&guest->held);
+      guest->held_bytes -= g_bytes_get_size (message->bytes);
+      if (is_new)
+        publish (room, guest, message, now_unix_us);
+      else
+        inf_chat_message_free (message);
+    }
+  guest->held_until_unix_us = now_unix_us + HELD_AGAIN_US;
+}
+
+static void
+say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
+{
+  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
+  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
+
+  if (!message)
+    send_away (room, guest, INF_ERROR_INVALID, error->message);
+  else if (guest->held.length >= MAX_HELD
+           || guest->held_bytes + g_bytes_get_size (bytes) > MAX_HELD_BYTES)
+    refuse (room, guest, message->number, "you are too fast; wait a moment", now_unix_us);
+  else
+    {
+      guest->held_bytes += g_bytes_get_size (bytes);
+      g_queue_push_tail (&guest->held, g_steal_pointer (&message));
+      publish_held (room, guest, now_unix_us);
+    }
 }
 
 static void
@@ -765,6 +801,8 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
 static gint64
 deadline_of (const Guest *guest)
 {
+  if (guest->state == IN && guest->held.length > 0)
+    return guest->held_until_unix_us;
   return guest->state == ASKED  ? guest->since_state_unix_us + ANSWER_TIMEOUT_US
          : guest->state == LOST ? guest->since_state_unix_us + ABSENCE_US
                                 : G_MAXINT64;
@@ -789,9 +827,18 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 void
 inf_chat_room_expire (InfChatRoom *room, gint64 now_unix_us)
 {
+  /* An order that is published may take several guests off the list. */
   for (guint i = room->guests->len; i-- > 0;)
-    if (deadline_of (room->guests->pdata[i]) <= now_unix_us)
-      send_away (room, room->guests->pdata[i], INF_ERROR_TIMED_OUT, "no answer came");
+    {
+      Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;
+
+      if (!guest || deadline_of (guest) > now_unix_us)
+        continue;
+      if (guest->state == IN)
+        publish_held (room, guest, now_unix_us);
+      else
+        send_away (room, guest, INF_ERROR_TIMED_OUT, "no answer came");
+    }
 }
 
 /**

@@ -22,7 +22,10 @@
  * an MPI program runs beside it, the visit goes on through that, and back when it ends. */
 
 #define LOOK_AGAIN_MS 300
-#define ENTER_TIMEOUT_MS 15000
+/* For the next word of a room that owes one */
+#define SILENCE_MS 15000
+/* For a server that lives, and is slow to say whether it has the room */
+#define SERVER_PATIENCE_US (120 * G_USEC_PER_SEC)
 /* Lines in a row that led nowhere */
 #define MAX_FAILURES 5
 #define TURN_US (3 * G_USEC_PER_SEC)
@@ -51,6 +54,7 @@ typedef struct
   InfEndpoint *server;
   InfChatPeople *people;  /* as the room says it on this line */
   gint64 history_unix_us; /* when the first text was taken that came before WELCOME; 0 for none */
+  gboolean resumes;       /* where another line to the same server ends */
   gboolean is_in;
 } Line;
 
@@ -87,9 +91,11 @@ struct _InfChatVisit
   gboolean has_asked_again;
   gboolean is_lost; /* it was in, and its owner knows that it isn't */
   gint64 lost_us;
+  gint64 turns_begin_us; /* from when on the guests open the room, one after the other */
+  gboolean is_muted;
   InfPeerId last_server;
   guint n_failures; /* lines that did not get in, since the last that did */
-  guint timer;      /* to look again, or to give up a line that doesn't get in */
+  guint timer;      /* to look again, or to give up a line that is silent */
 
   InfChatPair *pair; /* NULL while there is none */
   Line *better;      /* the pair's line on its way in; NULL else */
@@ -113,7 +119,7 @@ enum
 
 static guint signals[N_SIGNALS];
 
-static void connect_to (InfChatVisit *self, InfEndpoint *server);
+static void connect_to (InfChatVisit *self, InfEndpoint *server, gboolean resumes);
 static void look_for_room (InfChatVisit *self);
 static void lose (InfChatVisit *self);
 static void start_pair_later (InfChatVisit *self);
@@ -336,7 +342,7 @@ answer_challenge (Line *line, GVariant *body, GError **error)
   InfChatAnswer answer = {
     .server = *inf_endpoint_get_peer_id (line->server),
     .visit = self->number,
-    .after = line == self->better ? self->last_entry : 0,
+    .after = line->resumes ? self->last_entry : 0,
   };
   gsize nonce_size;
   const void *nonce_data = g_variant_get_fixed_array (nonce, &nonce_size, 1);
@@ -434,6 +440,7 @@ come_in (Line *line, GVariant *body)
     start_pair_later (self);
   line->is_in = self->was_in = TRUE;
   self->is_lost = FALSE;
+  self->is_muted = !may_write;
   self->n_failures = 0;
   self->last_server = *inf_endpoint_get_peer_id (line->server);
   g_clear_handle_id (&self->timer, g_source_remove);
@@ -508,6 +515,19 @@ tell_reached (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+static void
+note_order (InfChatVisit *self, const InfChatMessage *order, GVariantDict *event)
+{
+  g_autoptr (InfPeerInfo) subject
+      = inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, &order->subject);
+
+  if (subject)
+    g_variant_dict_insert (event, "whom-name", "s", subject->name);
+  if (inf_peer_id_equal (&order->subject, own_id (self))
+      && (order->verb == INF_CHAT_MUTED || order->verb == INF_CHAT_UNMUTED))
+    self->is_muted = order->verb == INF_CHAT_MUTED;
+}
+
 static gboolean
 take_entry (Line *line, GBytes *frame, GError **error)
 {
@@ -540,6 +560,8 @@ take_entry (Line *line, GBytes *frame, GError **error)
     note_taken (self, entry);
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
   describe_entry (&event, entry, own_id (self));
+  if (entry->message->verb != INF_CHAT_SAID)
+    note_order (self, entry->message, &event);
   g_variant_dict_insert (&event, "history", "b", !self->was_in);
   emit_event (self, &event);
   return TRUE;
@@ -636,13 +658,25 @@ look_again (gpointer user_data)
 }
 
 static gboolean
-on_enter_timeout (gpointer user_data)
+on_silence (gpointer user_data)
 {
   InfChatVisit *self = user_data;
 
   self->timer = 0;
   lose (self);
   return G_SOURCE_REMOVE;
+}
+
+/* A room owes a word until the visit is in. Nobody pings an MPI program, so there it also does
+ * until it has taken what was said. */
+static void
+watch_line (InfChatVisit *self)
+{
+  if (!self->line)
+    return;
+  g_clear_handle_id (&self->timer, g_source_remove);
+  if (!self->line->is_in || (self->line->way == INF_CHAT_BY_MPI && self->n_waiting > 0))
+    self->timer = g_timeout_add (SILENCE_MS, on_silence, self);
 }
 
 /* A room lets go of a visit's former line as soon as it has the better one, which may say so
@@ -652,8 +686,7 @@ wait_for_better (InfChatVisit *self)
 {
   line_free (self->line);
   self->line = g_steal_pointer (&self->better);
-  g_clear_handle_id (&self->timer, g_source_remove);
-  self->timer = g_timeout_add (ENTER_TIMEOUT_MS, on_enter_timeout, self);
+  watch_line (self);
 }
 
 /* The line has ended, or did not get in. */
@@ -675,7 +708,7 @@ lose (InfChatVisit *self)
   drop_pair (self);
   if (was_by_mpi)
     {
-      connect_to (self, server);
+      connect_to (self, server, TRUE);
       return;
     }
   if (!self->was_in && ++self->n_failures >= MAX_FAILURES)
@@ -686,7 +719,7 @@ lose (InfChatVisit *self)
   if (self->was_in && !self->is_lost)
     {
       self->is_lost = TRUE;
-      self->lost_us = g_get_monotonic_time ();
+      self->lost_us = self->turns_begin_us = g_get_monotonic_time ();
       emit_text (self, "lost", "text", "the room's server is gone; looking for the room");
     }
   self->timer = g_timeout_add (was_in ? 0 : LOOK_AGAIN_MS, look_again, self);
@@ -755,7 +788,10 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (frame && take_frame (line, frame, &error))
-    return;
+    {
+      watch_line (self);
+      return;
+    }
   if (line == self->better)
     {
       drop_pair (self);
@@ -781,7 +817,7 @@ line_new (InfChatVisit *self, int fd, InfChatWay way, InfEndpoint *server)
 }
 
 static void
-connect_to (InfChatVisit *self, InfEndpoint *server)
+connect_to (InfChatVisit *self, InfEndpoint *server, gboolean resumes)
 {
   g_autoptr (GBytes) header = g_bytes_new (self->charter->id, sizeof self->charter->id);
   int fds[2];
@@ -793,7 +829,8 @@ connect_to (InfChatVisit *self, InfEndpoint *server)
     }
   const InfSplice splice = { fds[1], fds[1], -1 };
   self->line = line_new (self, fds[0], INF_CHAT_BY_LINK, server);
-  self->timer = g_timeout_add (ENTER_TIMEOUT_MS, on_enter_timeout, self);
+  self->line->resumes = resumes;
+  watch_line (self);
   /* When it can't be opened, the line ends: no other answer is needed. */
   inf_links_open_channel_async (inf_chat_get_context (self->chat)->links, server, INF_SERVICE_CHAT,
                                 header, &splice, NULL, NULL, NULL);
@@ -809,6 +846,7 @@ on_pair (int fd, gpointer user_data)
   if (fd >= 0)
     {
       self->better = line_new (self, fd, INF_CHAT_BY_MPI, self->line->server);
+      self->better->resumes = TRUE;
       return;
     }
   /* of one that carries the visit, the line ends as well */
@@ -862,6 +900,25 @@ on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
     end_with_reason (self, error->message);
 }
 
+/* Whether this node is to open the room that was lost. A server that gossip still hears may only be
+ * slow. */
+static gboolean
+is_own_turn (InfChatVisit *self, gboolean is_sure)
+{
+  g_autoptr (InfPeerInfo) server
+      = inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, &self->last_server);
+  guint n_before = inf_chat_people_count_before (self->people, own_id (self), &self->last_server);
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (!is_sure && server && (server->state == INF_PEER_ALIVE || server->state == INF_PEER_SUSPECT)
+      && now_us - self->lost_us < SERVER_PATIENCE_US)
+    {
+      self->turns_begin_us = now_us;
+      return FALSE;
+    }
+  return !self->is_muted && now_us - self->turns_begin_us >= n_before * TURN_US;
+}
+
 /* @is_sure: whether everybody has answered; a busy server may not have. */
 static void
 find_nothing (InfChatVisit *self, gboolean is_sure)
@@ -887,8 +944,7 @@ find_nothing (InfChatVisit *self, gboolean is_sure)
       end_with_reason (self, why);
       return;
     }
-  guint n_before = inf_chat_people_count_before (self->people, own_id (self), &self->last_server);
-  if (g_get_monotonic_time () - self->lost_us >= n_before * TURN_US)
+  if (is_own_turn (self, is_sure))
     inf_chat_reopen_async (self->chat, self->charter, on_taken_over, g_object_ref (self));
   else
     self->timer = g_timeout_add (LOOK_AGAIN_MS, look_again, self);
@@ -917,7 +973,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (!self->charter)
     self->charter = inf_chat_charter_ref (place->charter);
-  connect_to (self, place->server);
+  connect_to (self, place->server, FALSE);
 }
 
 static void
@@ -1032,11 +1088,30 @@ send_privately (InfChatVisit *self, InfChatMessage *message, const char *name)
   inf_chat_direct_send_async (inf_chat_get_direct (self->chat), message, on_delivered, telling);
 }
 
+/* An order may be about a member of the grid who is not in the room. */
+static gboolean
+find_subject (InfChatVisit *self, InfChatVerb verb, const char *whom, InfPeerId *ret_id,
+              GError **error)
+{
+  if (verb == INF_CHAT_TOLD)
+    return inf_chat_people_find (self->people, whom, ret_id, error);
+  if (inf_chat_people_find (self->people, whom, ret_id, NULL))
+    return TRUE;
+  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_chat_get_context (self->chat)->gossip);
+  g_autoptr (InfChatPeople) members = inf_chat_people_new ();
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *info = peers->pdata[i];
+      inf_chat_people_put (members, &info->id, info->name, 0);
+    }
+  return inf_chat_people_find (members, whom, ret_id, error);
+}
+
 /**
  * inf_chat_visit_say:
  * @visit: a visit
  * @verb: what is done
- * @whom: (nullable): the name or id of a member who is there, for all but %INF_CHAT_SAID
+ * @whom: (nullable): the name or id of a member, for all but %INF_CHAT_SAID
  * @text: valid UTF-8
  * @error: #INF_ERROR_REFUSED while too much waits for the room, #INF_ERROR_NOT_FOUND for @whom,
  *   #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED once the visit is over
@@ -1060,7 +1135,7 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
                            "the room has not taken what was said before; wait a moment");
       return FALSE;
     }
-  if (verb != INF_CHAT_SAID && !inf_chat_people_find (visit->people, whom, &subject, error))
+  if (verb != INF_CHAT_SAID && !find_subject (visit, verb, whom, &subject, error))
     return FALSE;
   guint64 number = MAX ((guint64)g_get_real_time (), visit->last_said + 1);
   InfChatMessage *message
@@ -1080,6 +1155,8 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
   visit->n_waiting++;
   if (visit->line && visit->line->is_in)
     send_message (visit->line, message);
+  if (!visit->timer)
+    watch_line (visit);
   return TRUE;
 }
 

@@ -44,7 +44,8 @@ find_by_name (InfChat *chat, const char *name)
 }
 
 /* Two nodes may serve one room: after the network was in two, or when one is back whose room
- * another has taken over meanwhile. When they see each other again they compare, and the one that
+ * another has taken over meanwhile, or when two took it over at once. When they see each other
+ * again, and when a room is opened, they compare, and the one that
  * nobody would choose closes its own. */
 
 static GPtrArray *
@@ -59,6 +60,18 @@ describe_rooms (InfChat *chat)
       g_ptr_array_add (places, place);
     }
   return places;
+}
+
+/* Whom the founder has muted or removed serves the room only while nobody else does. */
+static gboolean
+gives_way (const InfChatRoom *room, const InfChatPlace *own, const InfChatPlace *their)
+{
+  gboolean is_fit
+      = inf_chat_room_is_in_good_standing (room, inf_endpoint_get_peer_id (own->server));
+  gboolean are_they_fit
+      = inf_chat_room_is_in_good_standing (room, inf_endpoint_get_peer_id (their->server));
+
+  return is_fit == are_they_fit ? inf_chat_place_is_better (their, own) : are_they_fit;
 }
 
 static void
@@ -77,8 +90,7 @@ compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
           const InfChatPlace *place = own->pdata[k];
           InfChatServer *server = find_by_id (chat, place->charter->id);
           if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes)
-              || !inf_chat_room_is_in_good_standing (inf_chat_server_get_room (server), peer)
-              || !inf_chat_place_is_better (their, place))
+              || !gives_way (inf_chat_server_get_room (server), place, their))
             continue;
           g_message ("another node goes on with the chat room %s", place->charter->name);
           inf_chat_store_put_room (chat->store, place->charter, FALSE);
@@ -147,6 +159,19 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   const Meeting meeting = { .chat = inf_chat_ref (user_data), .peer = *id };
 
   send_rooms (g_memdup2 (&meeting, sizeof meeting));
+}
+
+static void
+meet_everybody (InfChat *chat)
+{
+  g_autoptr (GPtrArray) peers = inf_gossip_list (chat->context->gossip);
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *info = peers->pdata[i];
+      if (!info->is_self && info->state == INF_PEER_ALIVE)
+        on_peer_joined (chat->context->gossip, &info->id, chat);
+    }
 }
 
 /* What others ask */
@@ -230,6 +255,7 @@ on_history (GObject *source, GAsyncResult *result, gpointer user_data)
                      inf_chat_server_new (charter, chat->membership, chat->store, history));
   inf_chat_store_put_room (chat->store, charter, TRUE);
   inf_chat_announce (chat->table, charter->name);
+  meet_everybody (chat);
   g_task_return_boolean (task, TRUE);
 }
 

@@ -102,9 +102,86 @@ test_who_dies_holds_up_nobody (void)
   grid_talker_await (elm, "said", "text", "and on");
 }
 
+/* Else the founder, when it is back, would find its room in the hands of whom it has silenced. */
+static void
+test_who_is_muted_does_not_take_over (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
+  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
+  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  grid_talker_say (oak, "/mute ash");
+  grid_talker_await (ash, "muted", NULL, NULL);
+  grid_talker_await (elm, "muted", NULL, NULL);
+  grid_signal_node (grid, "oak", SIGKILL);
+  grid_talker_await (ash, "entered", "server", "elm");
+  g_assert_cmpuint (grid_talker_find (ash, "entered", "server", "ash"), ==, 0);
+}
+
+/* A history that takes longer than any single wait, and programs that fail while the line is full
+ */
+static void
+test_a_slow_server_keeps_its_room (void)
+{
+  static const char *const hosts[] = { "elm", "ash", "fir" };
+  g_autoptr (Grid) grid = grid_start (4);
+  g_autofree char *large = g_strnfill (60000, 'x');
+  GridTalker *talkers[G_N_ELEMENTS (hosts)];
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  for (guint i = 1; i <= 4; i++)
+    {
+      g_autoptr (GridTalker) talker = grid_talker_enter (grid, grid_host (grid, i));
+      for (guint k = 0; k < 4; k++)
+        grid_talker_say (talker, large);
+      grid_talker_say (talker, grid_host (grid, i));
+      grid_talker_await (talker, "said", "text", grid_host (grid, i));
+    }
+  g_assert_true (inf_lab_rate (grid->lab, "oak", 1, NULL));
+  for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
+    talkers[i] = grid_talker_start (grid, hosts[i]);
+  for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
+    grid_talker_await (talkers[i], "entered", "server", "oak");
+  for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
+    grid_talker_await (talkers[i], "way", "way", "mpi");
+
+  kill_processes (grid, "oak", "infinity-chat-r");
+  grid_talker_say (talkers[0], "still one room");
+  for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
+    {
+      grid_talker_await (talkers[i], "said", "text", "still one room");
+      g_assert_cmpuint (grid_talker_find (talkers[i], "lost", NULL, NULL), ==, 0);
+      grid_talker_free (talkers[i]);
+    }
+}
+
+static void
+test_a_program_that_stands_still_is_given_up (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
+  grid_talker_await (elm, "way", "way", "mpi");
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", "pkill -STOP infinity-chat-r", NULL), ==, 0);
+  grid_talker_say (elm, "anybody?");
+  grid_talker_await (oak, "said", "text", "anybody?");
+}
+
 static void
 add_tests (void)
 {
+  if (g_test_slow ())
+    {
+      g_test_add_func ("/grid/chat-faults/slow-server", test_a_slow_server_keeps_its_room);
+      g_test_add_func ("/grid/chat-faults/stands-still",
+                       test_a_program_that_stands_still_is_given_up);
+      return;
+    }
+  g_test_add_func ("/grid/chat-faults/muted", test_who_is_muted_does_not_take_over);
   g_test_add_func ("/grid/chat-faults/server-dies", test_another_goes_on_when_the_server_dies);
   g_test_add_func ("/grid/chat-faults/falls-apart", test_a_network_falls_apart_and_heals);
   g_test_add_func ("/grid/chat-faults/guest-dies", test_who_dies_holds_up_nobody);

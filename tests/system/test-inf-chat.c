@@ -126,6 +126,9 @@ test_who_is_removed_stays_out (void)
   grid_refused (grid, 1, "removed you", "ash", "chat", NULL);
   grid_talker_say (oak, "peace");
   grid_talker_await (elm, "said", "text", "peace");
+  grid_talker_say (oak, "/readmit ash");
+  grid_talker_await (elm, "readmitted", "whom-name", "ash");
+  grid_talker_free (grid_talker_enter (grid, "ash"));
 }
 
 /* Each node hears of it at another moment, and the others' visits are none the worse. */
@@ -212,6 +215,12 @@ test_who_misbehaves_holds_up_nobody (void)
     }
   grid_talker_say (elm, "and on");
   grid_talker_await (oak, "said", "text", "and on");
+
+  /* what comes faster than a person writes is late, and not lost */
+  grid_talker_say (elm, large);
+  grid_talker_say (elm, "at last");
+  grid_talker_await (oak, "said", "text", "at last");
+  g_assert_cmpuint (grid_talker_find (elm, "refused", NULL, NULL), ==, 0);
 
   /* one who says too much is cut off, and stays out for a while */
   inf_lab_process_free (misbehave (grid, "flood", "\n"));

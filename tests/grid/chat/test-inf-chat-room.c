@@ -402,6 +402,27 @@ test_who_floods_is_refused_and_then_sent_away (void)
 }
 
 static void
+test_what_is_pasted_waits_for_its_turn (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  enter (room, 1, 1);
+  for (guint i = 1; i <= 50; i++)
+    say_text (room, 1, 1, i, "a line");
+  g_assert_cmpuint (room->kept->len, ==, 20);
+  while (inf_chat_room_get_deadline (room->room) != G_MAXINT64)
+    {
+      room->now_unix_us = inf_chat_room_get_deadline (room->room);
+      inf_chat_room_expire (room->room, room->now_unix_us);
+      carry_out (room);
+    }
+  g_assert_cmpint (room->now_unix_us - CHAT_NOW_UNIX_US, >=, 6 * G_USEC_PER_SEC);
+  g_assert_cmpuint (room->kept->len, ==, 50);
+  for (guint i = 0; i < room->kept->len; i++)
+    g_assert_cmpuint (((InfChatEntry *)room->kept->pdata[i])->message->number, ==, i + 1);
+}
+
+static void
 test_a_mark_comes_when_all_have_it (void)
 {
   g_autoptr (Room) room = room_new ();
@@ -528,5 +549,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/coming-back", test_coming_back_is_no_way_to_say_more);
   g_test_add_func ("/chat-room/silent-connections", test_silent_connections_do_not_fill_the_room);
   g_test_add_func ("/chat-room/typing", test_others_see_who_types);
+  g_test_add_func ("/chat/room/pasted", test_what_is_pasted_waits_for_its_turn);
   return g_test_run ();
 }
