@@ -216,6 +216,20 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
   return ok;
 }
 
+/* What replaces a private file stays private. */
+static gboolean
+keep_permissions (int from, int to, const char *base)
+{
+  struct stat old, new;
+
+  if (fstatat (to, base, &old, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (old.st_mode)
+      || fstatat (from, base, &new, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (new.st_mode))
+    return TRUE;
+  mode_t may_read = old.st_mode & 0444;
+  mode_t mode = (old.st_mode & 0666) | (new.st_mode &S_IXUSR ? may_read >> 2 : 0);
+  return mode == (new.st_mode & 0777) || fchmodat (from, base, mode, 0) == 0;
+}
+
 /* Gives the file at @path below @from_fd the same place below @to_fd, on the same file system.
  * Replaces what is there. */
 gboolean
@@ -224,7 +238,8 @@ inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
   const char *base;
   int from = open_parent (from_fd, path, FALSE, &base);
   int to = open_parent (to_fd, path, TRUE, &base);
-  gboolean ok = from >= 0 && to >= 0 && renameat (from, base, to, base) == 0;
+  gboolean ok = from >= 0 && to >= 0 && keep_permissions (from, to, base)
+                && renameat (from, base, to, base) == 0;
 
   if (!ok)
     set_errno_error (error, "can't write", path);

@@ -381,6 +381,10 @@ describe_trouble (const Writing *writing, InfJob *job)
   if (writing->to_error)
     g_string_append_printf (text, "%sthe outputs are not in %s: %s", text->len > 0 ? "; " : "",
                             writing->to, writing->to_error->message);
+  if (g_error_matches (writing->to_error, INF_ERROR, INF_ERROR_EXISTS))
+    g_string_append_printf (
+        text, " (next time: --force); “infinity results %s --export --to DIR” copies them",
+        manifest->job_name);
   if (manifest->n_missing > 0)
     g_string_append_printf (text,
                             "%s%" G_GUINT64_FORMAT " of the files that it left did not come here; "

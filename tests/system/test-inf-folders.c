@@ -121,10 +121,11 @@ test_files_of_mine_are_not_replaced (void)
   g_assert_nonnull (strstr (run->err, "Its outputs are in /"));
   g_assert_null (strstr (run->err, "Its outputs are in /tmp/out"));
   check (grid, "test $(cat /tmp/out/sum.txt) = mine && test ! -e /tmp/out/more.txt");
+  check (grid, "chmod 600 /tmp/out/sum.txt");
   again = grid_call (grid, "oak", "run", "--force", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (again->status, ==, 0);
   g_assert_nonnull (strstr (again->err, "Its outputs are in /tmp/out"));
-  check (grid, "test $(cat /tmp/out/sum.txt) = new");
+  check (grid, "test $(cat /tmp/out/sum.txt) = new && test $(stat -c %a /tmp/out/sum.txt) = 600");
 }
 
 static void
