@@ -5,6 +5,7 @@
 #include "cli/inf-text.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Shows a job's progress on standard error. A terminal gets one line that is redrawn; anything else
@@ -181,7 +182,10 @@ print_line (InfProgress *progress)
           && held_up_us - progress->held_up_us < HELD_UP_AGAIN_US))
     return;
   progress->held_up_us = held_up_us;
-  inf_terminal_message ("%s", line);
+  /* why a job has failed stays the same through all its last steps */
+  const char *why = strstr (line, ": ");
+  gboolean is_told = why && progress->last_line && g_str_has_suffix (progress->last_line, why);
+  inf_terminal_message ("%.*s", (int)(is_told ? (gsize)(why - line) : strlen (line)), line);
   g_free (progress->last_line);
   progress->last_line = g_steal_pointer (&line);
 }

@@ -355,6 +355,19 @@ advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanReques
   return TRUE;
 }
 
+static gboolean
+is_program_missing (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                    guint n_candidates)
+{
+  InfPlanRequest eased = *request;
+
+  eased.program = NULL;
+  for (guint i = 0; request->program && i < n_candidates; i++)
+    if (inf_plan_can_use (&eased, &candidates[i]))
+      return TRUE;
+  return FALSE;
+}
+
 /* What to ask for instead, where one number alone is in the way. */
 static void
 append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *request,
@@ -385,6 +398,11 @@ append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *reques
       advise (cause, "nodes", n_usable);
       g_string_append_printf (text, "; try --nodes %u", n_usable);
     }
+  else if (is_program_missing (request, candidates, n_candidates))
+    g_string_append_printf (text,
+                            "; name it by its path, and it is sent along, or have owners run: "
+                            "infinity host set --offers %s",
+                            request->program);
   else if (request->hosts && request->hosts[0])
     g_string_append (text, "; “infinity peers” lists the hosts");
   else if (request->internet)

@@ -335,6 +335,17 @@ test_nobody_there_says_how_to_begin (void)
 }
 
 static void
+test_a_program_that_nobody_offers_can_be_sent (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1) };
+  InfPlanRequest request = request_for (1);
+
+  request.program = "icoFoam";
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 1);
+  g_assert_nonnull (strstr (plan->reason, "name it by its path"));
+}
+
+static void
 test_balance_shortens_what_is_funded (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2), candidate ("fir", 3) };
@@ -450,5 +461,6 @@ main (int argc, char **argv)
   ADD ("balance-shortens-what-is-funded", test_balance_shortens_what_is_funded);
   ADD ("too-few-credits-says-how-many", test_too_few_credits_says_how_many);
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
+  g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
   return g_test_run ();
 }
