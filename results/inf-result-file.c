@@ -216,18 +216,22 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
   return ok;
 }
 
-/* What replaces a private file stays private. */
+/* Who may read and write a file of this user's stays the same when it is replaced. */
 static gboolean
 keep_permissions (int from, int to, const char *base)
 {
-  struct stat old, new;
+  struct stat before, after;
 
-  if (fstatat (to, base, &old, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (old.st_mode)
-      || fstatat (from, base, &new, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (new.st_mode))
+  if (fstatat (to, base, &before, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (before.st_mode)
+      || fstatat (from, base, &after, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG (after.st_mode)
+      || before.st_uid != after.st_uid)
     return TRUE;
-  mode_t may_read = old.st_mode & 0444;
-  mode_t mode = (old.st_mode & 0666) | (new.st_mode &S_IXUSR ? may_read >> 2 : 0);
-  return mode == (new.st_mode & 0777) || fchmodat (from, base, mode, 0) == 0;
+  mode_t mode = before.st_mode & 0666;
+  if (before.st_gid != after.st_gid && fchownat (from, base, (uid_t)-1, before.st_gid, 0) != 0)
+    mode &= ~(mode_t)S_IRWXG;
+  if (after.st_mode & S_IXUSR)
+    mode |= (mode & 0444) >> 2;
+  return mode == (after.st_mode & 0777) || fchmodat (from, base, mode, 0) == 0;
 }
 
 /* Gives the file at @path below @from_fd the same place below @to_fd, on the same file system.

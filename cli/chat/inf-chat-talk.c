@@ -21,8 +21,8 @@
 #define TYPE_INTERVAL_US (2 * G_USEC_PER_SEC)
 #define TYPING_SHOWN_MS 4000
 #define FOUND_LIMIT 50
-/* Who leaves a terminal waits so long for the room to take the last line. */
-#define LEAVING_MS 2000
+/* Who leaves a terminal waits so long for the room to take the next of its last lines. */
+#define LEAVING_MS 5000
 
 typedef struct
 {
@@ -45,7 +45,8 @@ typedef struct
 
   GString *input; /* of a pipe: not said yet */
   gboolean input_ended;
-  char *waiting; /* what the room has not taken yet; NULL for nothing */
+  GQueue waiting; /* texts that the room has not taken yet */
+  gboolean has_lost_lines;
   gboolean is_searching;
   guint source;
   guint leaving_timer;
@@ -111,36 +112,53 @@ show_typing (Talk *talk, const char *name)
   talk->typing_timer = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, talk);
 }
 
-/* @text has arrived, or never will. Another visit of this node may have said something too. */
-static void
-line_is_done (Talk *talk, const char *text)
-{
-  if (!talk->waiting || !g_str_equal (talk->waiting, text))
-    return;
-  g_clear_pointer (&talk->waiting, g_free);
-  if (talk->leaving_timer)
-    g_main_loop_quit (talk->loop);
-  read_on (talk);
-}
-
 static gboolean
-on_left_unanswered (gpointer user_data)
+quit_unanswered (gpointer user_data)
 {
   Talk *talk = user_data;
+  g_autofree char *why
+      = g_strdup_printf ("the room has not taken the last %u of your lines", talk->waiting.length);
 
-  talk->leaving_timer = 0;
-  complain (talk, "the room has not taken your last line; it may be lost");
+  g_clear_handle_id (&talk->leaving_timer, g_source_remove);
+  complain (talk, why);
+  talk->has_lost_lines = TRUE;
   g_main_loop_quit (talk->loop);
   return G_SOURCE_REMOVE;
 }
 
 static void
-leave (Talk *talk)
+quit_when_taken (Talk *talk)
 {
-  if (talk->waiting && !talk->leaving_timer)
-    talk->leaving_timer = g_timeout_add (LEAVING_MS, on_left_unanswered, talk);
+  g_clear_handle_id (&talk->leaving_timer, g_source_remove);
+  if (talk->waiting.length > 0)
+    talk->leaving_timer = g_timeout_add (LEAVING_MS, quit_unanswered, talk);
   else
     g_main_loop_quit (talk->loop);
+}
+
+/* Who says so twice does not wait. */
+static void
+leave (Talk *talk)
+{
+  if (talk->leaving_timer)
+    quit_unanswered (talk);
+  else
+    quit_when_taken (talk);
+}
+
+/* @text has arrived, or never will. Another visit of this node may have said something too. */
+static void
+line_is_done (Talk *talk, const char *text)
+{
+  GList *link = g_queue_find_custom (&talk->waiting, text, (GCompareFunc)strcmp);
+
+  if (!link)
+    return;
+  g_free (link->data);
+  g_queue_delete_link (&talk->waiting, link);
+  if (talk->leaving_timer)
+    quit_when_taken (talk);
+  read_on (talk);
 }
 
 static void
@@ -244,10 +262,18 @@ static const char help[]
       "· /quit             or Ctrl+D\n"
       "· //TEXT            says “/TEXT”";
 
+typedef struct
+{
+  Talk *talk;
+  char *text;
+} Saying;
+
 static void
 on_said (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Talk *talk = user_data;
+  g_autofree Saying *saying = user_data;
+  g_autofree char *text = saying->text;
+  Talk *talk = saying->talk;
   g_autoptr (GError) error = NULL;
 
   if (inf_dbus_chat1_call_say_finish (INF_DBUS_CHAT1 (source), result, &error) || talk->is_over)
@@ -255,15 +281,17 @@ on_said (GObject *source, GAsyncResult *result, gpointer user_data)
   g_dbus_error_strip_remote_error (error);
   complain (talk, error->message);
   talk->status = INF_EXIT_FAILURE;
-  line_is_done (talk, talk->waiting);
+  line_is_done (talk, text);
 }
 
 static void
 say (Talk *talk, const char *verb, const char *whom, const char *text)
 {
-  g_free (talk->waiting);
-  talk->waiting = g_strdup (text);
-  inf_dbus_chat1_call_say (talk->chat, talk->visit, verb, whom, text, NULL, on_said, talk);
+  const Saying saying = { talk, g_strdup (text) };
+
+  g_queue_push_tail (&talk->waiting, g_strdup (text));
+  inf_dbus_chat1_call_say (talk->chat, talk->visit, verb, whom, text, NULL, on_said,
+                           g_memdup2 (&saying, sizeof saying));
 }
 
 static void
@@ -426,7 +454,7 @@ read_on (Talk *talk)
 {
   if (talk->screen || talk->is_over || !talk->is_in)
     return;
-  while (!talk->waiting && !talk->is_searching)
+  while (talk->waiting.length == 0 && !talk->is_searching)
     {
       g_autofree char *line = next_line (talk);
       if (!line && talk->input_ended)
@@ -461,7 +489,7 @@ talk_clear (Talk *talk)
   g_string_free (talk->input, TRUE);
   g_free (talk->room);
   g_free (talk->typing);
-  g_free (talk->waiting);
+  g_queue_clear_full (&talk->waiting, g_free);
 }
 
 /**
@@ -503,5 +531,5 @@ inf_chat_talk (InfClient *client, const char *room, gboolean is_json, GError **e
   g_signal_handler_disconnect (connection, closed);
   int status = talk.screen && !talk.is_over ? INF_EXIT_SUCCESS : talk.status;
   talk_clear (&talk);
-  return status;
+  return talk.has_lost_lines ? INF_EXIT_FAILURE : status;
 }

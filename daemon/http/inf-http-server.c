@@ -7,17 +7,15 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sodium.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #define JSON_TYPE "application/json"
-#define IS_OWN "inf-is-own"
+#define OWN_SOCKET "inf-own-socket"
 
 /* How long a client may take, in seconds: for the head of a request, for its body, for reading some
  * more of the answer, and between two requests. Whoever does nothing has least, as they go first
@@ -50,11 +48,8 @@ struct _InfHttpServer
   InfHttpConnections *connections;
   GPtrArray *handshakes; /* the first messages of connections whose TLS is not set up yet */
   InfSoupLeaks *leaks;   /* NULL where it has none */
-  guint16 port;
-  guint n_calls; /* that are not answered yet */
-
-  GMutex lock;
-  GHashTable *expected; /* addresses from which this process is connecting, as text */
+  guint16 port;          /* 0: it listens nowhere */
+  guint n_calls;         /* that are not answered yet */
 
   /* The last answer of a route that lets it be repeated */
   const InfHttpRoute *fresh_route;
@@ -75,8 +70,6 @@ server_unref (InfHttpServer *server)
   if (!g_atomic_ref_count_dec (&server->ref_count))
     return;
   g_bytes_unref (server->fresh_json);
-  g_hash_table_unref (server->expected);
-  g_mutex_clear (&server->lock);
   g_main_loop_unref (server->loop);
   g_main_context_unref (server->context);
   g_main_context_unref (server->main_context);
@@ -95,10 +88,21 @@ run_in (GMainContext *context, GSourceFunc func, gpointer data)
   g_source_unref (source);
 }
 
+/* Returns: (nullable): %NULL once the connection is closed */
+static GSocket *
+get_socket (SoupServerMessage *message)
+{
+  GSocket *own = g_object_get_data (G_OBJECT (message), OWN_SOCKET);
+
+  if (own)
+    return g_socket_is_closed (own) ? NULL : own;
+  return soup_server_message_get_socket (message);
+}
+
 static void
 give (InfHttpServer *server, SoupServerMessage *message, guint seconds)
 {
-  GSocket *socket = soup_server_message_get_socket (message);
+  GSocket *socket = get_socket (message);
 
   if (socket)
     inf_http_connections_give (server->connections, socket, seconds);
@@ -110,7 +114,7 @@ give (InfHttpServer *server, SoupServerMessage *message, guint seconds)
 static void
 set_corked (SoupServerMessage *message, gboolean is_corked)
 {
-  GSocket *socket = soup_server_message_get_socket (message);
+  GSocket *socket = get_socket (message);
 
   if (socket)
     g_socket_set_option (socket, IPPROTO_TCP, TCP_CORK, is_corked, NULL);
@@ -180,7 +184,7 @@ send_answer (gpointer user_data)
   SoupMessageHeaders *headers = soup_server_message_get_response_headers (message);
 
   server->n_calls--;
-  if (!soup_server_message_get_socket (message)) /* the server is closing */
+  if (!get_socket (message)) /* the server is closing */
     {
       inf_http_call_free (call);
       server_unref (server);
@@ -342,7 +346,7 @@ on_ignored (SoupServerMessage *message, GBytes *chunk, gpointer user_data)
   if (size_bytes <= *left_bytes)
     *left_bytes -= size_bytes;
   else
-    inf_http_connections_cut (soup_server_message_get_socket (message));
+    inf_http_connections_cut (get_socket (message));
 }
 
 static void
@@ -381,18 +385,6 @@ dup_remote_address (SoupServerMessage *message)
                                             : g_strdup ("");
 }
 
-/* Looked at when a connection is accepted, and good for that one alone. */
-static void
-note_if_own (InfHttpServer *server, SoupServerMessage *message)
-{
-  g_mutex_lock (&server->lock);
-  g_autofree char *address
-      = g_hash_table_size (server->expected) > 0 ? dup_remote_address (message) : NULL;
-  if (address && g_hash_table_remove (server->expected, address))
-    g_object_set_data (G_OBJECT (soup_server_message_get_socket (message)), IS_OWN, server);
-  g_mutex_unlock (&server->lock);
-}
-
 /* All that the head of a request tells is looked at before its body is read. */
 static void
 on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTable *query,
@@ -420,7 +412,8 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   soup_message_headers_append (response, "Cache-Control", "no-store");
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
   /* libsoup closes without saying so (RFC 9112, 9.6), which some clients count as an error. */
-  if (is_last_request (message))
+  /* inf-soup-leaks.c can't collect what came by no listener, and was left between two requests */
+  if (is_last_request (message) || (server->port == 0 && inf_soup_leaks_connections ()))
     soup_message_headers_append (response, "Connection", "close");
   if ((why = inf_http_access_refuse (server->key, &claims)) != NULL)
     {
@@ -442,11 +435,10 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
               "NotFound", "that can't be asked for; /api/openapi.json lists what can");
       return;
     }
-  InfWebCaller caller
-      = g_object_get_data (G_OBJECT (soup_server_message_get_socket (message)), IS_OWN)
-            ? INF_WEB_CALLER_OWNER
-            : inf_http_access_identify (server->key, &claims, g_get_real_time () / G_USEC_PER_SEC,
-                                        &node);
+  InfWebCaller caller = server->port == 0
+                            ? INF_WEB_CALLER_OWNER
+                            : inf_http_access_identify (server->key, &claims,
+                                                        g_get_real_time () / G_USEC_PER_SEC, &node);
   if (caller < route->caller)
     {
       refuse (message,
@@ -527,7 +519,7 @@ on_handshake_ended (SoupServerMessage *message, InfHttpServer *server)
 static void
 note_handshake (InfHttpServer *server, SoupServerMessage *message)
 {
-  GObject *socket = G_OBJECT (soup_server_message_get_socket (message));
+  GObject *socket = G_OBJECT (get_socket (message));
 
   if (!g_object_replace_data (socket, "inf-has-begun", NULL, socket, NULL, NULL))
     return;
@@ -539,7 +531,13 @@ note_handshake (InfHttpServer *server, SoupServerMessage *message)
 static void
 on_started (SoupServer *soup, SoupServerMessage *message, InfHttpServer *server)
 {
-  note_if_own (server, message);
+  if (server->port == 0)
+    {
+      GObject *address = G_OBJECT (soup_server_message_get_remote_address (message));
+      g_object_set_data_full (G_OBJECT (message), OWN_SOCKET,
+                              g_object_ref (g_object_get_data (address, OWN_SOCKET)),
+                              g_object_unref);
+    }
   if (soup_server_is_https (soup))
     note_handshake (server, message);
   if (server->leaks)
@@ -629,7 +627,7 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
   g_autoptr (GError) local_error = NULL;
 
   server->soup = g_object_new (SOUP_TYPE_SERVER, "raw-paths", TRUE, "tls-certificate",
-                               place->certificate, NULL);
+                               place ? place->certificate : NULL, NULL);
   server->connections = inf_http_connections_new ();
   server->handshakes = g_ptr_array_new_with_free_func (g_object_unref);
   soup_server_add_early_handler (server->soup, NULL, on_head, server, NULL);
@@ -638,6 +636,8 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
   g_signal_connect (server->soup, "request-finished", G_CALLBACK (on_done), server);
   /* what libsoup calls an answer with status 500, after which the connection goes on */
   g_signal_connect (server->soup, "request-aborted", G_CALLBACK (on_done), server);
+  if (!place)
+    return TRUE;
   if (!listen_at (server, place, place->port, &local_error))
     {
       if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
@@ -663,7 +663,7 @@ end_handshakes (InfHttpServer *server)
   for (const GSList *link = listeners; link; link = link->next)
     g_socket_shutdown (link->data, TRUE, TRUE, NULL);
   for (guint i = 0; i < server->handshakes->len; i++)
-    inf_http_connections_cut (soup_server_message_get_socket (server->handshakes->pdata[i]));
+    inf_http_connections_cut (get_socket (server->handshakes->pdata[i]));
   while (server->handshakes->len > 0)
     g_main_context_iteration (server->context, TRUE);
 }
@@ -683,7 +683,7 @@ close_soup (InfHttpServer *server)
 
 /**
  * inf_http_server_new:
- * @place: where it listens
+ * @place: (nullable): where it listens; %NULL: inf_http_server_connect() is the only way to it
  * @routes: (array zero-terminated=1): what can be asked for, the likelier first where two match;
  *   must outlive it
  * @key: what callers are told by; must outlive it
@@ -700,8 +700,6 @@ inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes, cons
 
   g_atomic_ref_count_init (&server->ref_count);
   server->routes = routes;
-  g_mutex_init (&server->lock);
-  server->expected = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   server->key = key;
   server->user_data = user_data;
   server->main_context = g_main_context_ref_thread_default ();
@@ -753,40 +751,50 @@ inf_http_server_get_port (InfHttpServer *server)
   return server->port;
 }
 
+typedef struct
+{
+  InfHttpServer *server;
+  int fd;
+} Arrival;
+
+static gboolean
+accept_own (gpointer user_data)
+{
+  g_autofree Arrival *arrival = user_data;
+  InfHttpServer *server = arrival->server;
+  g_autoptr (GSocket) socket = server->is_stopped ? NULL : g_socket_new_from_fd (arrival->fd, NULL);
+
+  if (!socket)
+    {
+      close (arrival->fd);
+      return G_SOURCE_REMOVE;
+    }
+  /* libsoup wants an address of the internet, and is told nothing else about the socket */
+  g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string ("127.0.0.1", 0);
+  g_autoptr (GSocketConnection) stream = g_socket_connection_factory_create_connection (socket);
+  g_object_set_data_full (G_OBJECT (address), OWN_SOCKET, g_object_ref (socket), g_object_unref);
+  soup_server_accept_iostream (server->soup, G_IO_STREAM (stream), address, address, NULL);
+  return G_SOURCE_REMOVE;
+}
+
 /**
  * inf_http_server_connect:
- * @server: a server for this machine alone
+ * @server: a server that listens nowhere
  * @error: #INF_ERROR_REFUSED
  *
- * The server knows the connection by where it comes from: one of this machine's millions of
- * addresses, drawn for it. (With a Unix socket, libsoup 3.2 fails on a request without a Host.)
- *
- * Returns: (transfer full): a non-blocking socket that is being connected, on which whoever asks is
- *   taken for the owner; -1 on failure
+ * Returns: (transfer full): a connected socket, on which whoever asks is taken for the owner; -1 on
+ *   failure
  */
 int
 inf_http_server_connect (InfHttpServer *server, GError **error)
 {
-  const guint32 drawn = 0x7f010000 + randombytes_uniform (0xfe0000);
-  const struct sockaddr_in from = { .sin_family = AF_INET, .sin_addr.s_addr = htonl (drawn) };
-  const struct sockaddr_in to = { .sin_family = AF_INET,
-                                  .sin_addr.s_addr = htonl (INADDR_LOOPBACK),
-                                  .sin_port = htons (server->port) };
-  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), one = 1;
-  char text[INET_ADDRSTRLEN];
+  int fds[2];
 
-  g_mutex_lock (&server->lock);
-  gboolean ok
-      = fd >= 0 && setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one) == 0
-        && bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
-        && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS);
-  if (ok)
-    g_hash_table_add (server->expected,
-                      g_strdup (inet_ntop (AF_INET, &from.sin_addr, text, sizeof text)));
-  else
-    g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "no connection: %s", g_strerror (errno));
-  g_mutex_unlock (&server->lock);
-  if (!ok && fd >= 0)
-    close (fd);
-  return ok ? fd : -1;
+  if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "no connection: %s", g_strerror (errno));
+      return -1;
+    }
+  run_in (server->context, accept_own, g_memdup2 (&(Arrival){ server, fds[0] }, sizeof (Arrival)));
+  return fds[1];
 }

@@ -111,6 +111,13 @@ on_new_connection (GSignalInvocationHint *hint, guint n_values, const GValue *va
   return TRUE;
 }
 
+/* Returns: whether this libsoup is one that does */
+gboolean
+inf_soup_leaks_connections (void)
+{
+  return soup_get_minor_version () == 2;
+}
+
 /**
  * inf_soup_leaks_new:
  *
@@ -121,7 +128,7 @@ on_new_connection (GSignalInvocationHint *hint, guint n_values, const GValue *va
 InfSoupLeaks *
 inf_soup_leaks_new (void)
 {
-  if (soup_get_minor_version () != 2)
+  if (!inf_soup_leaks_connections ())
     return NULL;
   InfSoupLeaks *leaks = g_new0 (InfSoupLeaks, 1);
   leaks->context = g_main_context_get_thread_default ();

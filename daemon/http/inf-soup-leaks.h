@@ -11,6 +11,7 @@ G_BEGIN_DECLS
  */
 typedef struct _InfSoupLeaks InfSoupLeaks;
 
+gboolean inf_soup_leaks_connections (void);
 InfSoupLeaks *inf_soup_leaks_new (void);
 void inf_soup_leaks_free (InfSoupLeaks *leaks);
 

@@ -57,8 +57,7 @@ ensure_server (InfWeb *web, const guint8 *job_id, GCancellable *attempt, GError 
   self->web.node = web->node;
   self->web.key_prefix = g_strdup_printf ("job/%s/", id);
   self->attempt = g_object_ref (attempt);
-  self->web.server
-      = inf_http_server_new (&(InfHttpPlace){ 0 }, routes, web->key, &self->web, error);
+  self->web.server = inf_http_server_new (NULL, routes, web->key, &self->web, error);
   if (!self->web.server)
     return NULL;
   self->ended_id = g_signal_connect (attempt, "cancelled", G_CALLBACK (on_attempt_ended), web);

@@ -689,5 +689,6 @@ inf_dht_get_stats (InfDht *dht, InfDhtStats *ret)
       ret->n_ready += is_owner && inf_dht_replica_is_ready (dht->replica, i);
     }
   ret->n_keys = inf_dht_replica_count_keys (dht->replica);
-  ret->used_bytes = inf_dht_replica_get_used_bytes (dht->replica, inf_dht_get_self (dht), FALSE);
+  ret->used_bytes = inf_dht_replica_get_used_bytes (dht->replica, inf_dht_get_self (dht), FALSE)
+                    + inf_dht_replica_get_used_bytes (dht->replica, inf_dht_get_self (dht), TRUE);
 }

@@ -42,7 +42,7 @@ void inf_dht_entry_clear (InfDhtEntry *entry);
  * @n_shards: how many of the 256 shards are this node's
  * @n_ready: how many of them it has taken over in full
  * @n_keys: keys that it has itself
- * @used_bytes: what this member's values take of its quota here
+ * @used_bytes: what the values of this member and its jobs take here
  */
 typedef struct
 {

@@ -24,7 +24,10 @@
 #define LOOK_AGAIN_MS 300
 /* For the next word of a room that owes one */
 #define SILENCE_MS 15000
-/* For a server that lives, and is slow to say whether it has the room */
+/* For all that it says before it lets the visit in */
+#define ENTERING_US (300 * G_USEC_PER_SEC)
+/* For a server that lives, and is slow to say whether it has the room; a muted guest lets others
+ * go first for as long */
 #define SERVER_PATIENCE_US (120 * G_USEC_PER_SEC)
 /* Lines in a row that led nowhere */
 #define MAX_FAILURES 5
@@ -54,7 +57,8 @@ typedef struct
   InfEndpoint *server;
   InfChatPeople *people;  /* as the room says it on this line */
   gint64 history_unix_us; /* when the first text was taken that came before WELCOME; 0 for none */
-  gboolean resumes;       /* where another line to the same server ends */
+  gint64 began_us;
+  gboolean resumes; /* where another line to the same server ends */
   gboolean is_in;
 } Line;
 
@@ -672,7 +676,9 @@ on_silence (gpointer user_data)
 static void
 watch_line (InfChatVisit *self)
 {
-  if (!self->line)
+  if (!self->line
+      || (self->timer && !self->line->is_in
+          && g_get_monotonic_time () - self->line->began_us > ENTERING_US))
     return;
   g_clear_handle_id (&self->timer, g_source_remove);
   if (!self->line->is_in || (self->line->way == INF_CHAT_BY_MPI && self->n_waiting > 0))
@@ -809,6 +815,7 @@ line_new (InfChatVisit *self, int fd, InfChatWay way, InfEndpoint *server)
   Line *line = g_new0 (Line, 1);
 
   line->visit = self;
+  line->began_us = g_get_monotonic_time ();
   line->way = way;
   line->server = inf_endpoint_ref (server);
   line->people = inf_chat_people_new ();
@@ -916,7 +923,8 @@ is_own_turn (InfChatVisit *self, gboolean is_sure)
       self->turns_begin_us = now_us;
       return FALSE;
     }
-  return !self->is_muted && now_us - self->turns_begin_us >= n_before * TURN_US;
+  return now_us - self->turns_begin_us
+         >= n_before * TURN_US + (self->is_muted ? SERVER_PATIENCE_US : 0);
 }
 
 /* @is_sure: whether everybody has answered; a busy server may not have. */
