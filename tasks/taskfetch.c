@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -230,6 +231,7 @@ main (int argc, char **argv)
   InfTaskError error = { .status = INF_TASK_OK };
   int status = INF_TASK_OK;
 
+  setlocale (LC_CTYPE, "C.UTF-8"); /* by which libcurl reads names such as bücher.example */
   inf_fetch_options_parse (argc, argv, &options, &error);
   if (error.status == INF_TASK_OK && (options.help || options.version))
     {

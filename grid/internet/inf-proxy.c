@@ -118,7 +118,7 @@ on_log_line (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Says once that a host was asked for, and what came of it. */
+/* Says once that a host is asked for, or with @error why it is not reached. */
 static void
 tell_owner (InfProxy *self, const InfProxyRequest *request, const GError *error)
 {
@@ -416,15 +416,22 @@ ensure_server (Connection *connection, const InfProxyRequest *request, GError **
       && connection->port == request->port && !inf_relay_budget_is_used_up (self->budget))
     return TRUE;
   leave_server (connection);
+  relay->server_fd = -1;
   if (charge_attempt (relay, error) && check_port (self, request, error)
-      && check_name (self, request, error)
-      && (relay->server_fd = reach (self, request, error)) >= 0)
+      && check_name (self, request, error))
     {
-      connection->host = g_strdup (request->host);
-      connection->port = request->port;
+      /* beforehand: a name server is told the name, and may answer when the job is long over */
+      tell_owner (self, request, NULL);
+      relay->server_fd = reach (self, request, error);
     }
-  tell_owner (self, request, *error);
-  return connection->host != NULL;
+  if (relay->server_fd < 0)
+    {
+      tell_owner (self, request, *error);
+      return FALSE;
+    }
+  connection->host = g_strdup (request->host);
+  connection->port = request->port;
+  return TRUE;
 }
 
 static InfRelayEnd

@@ -34,3 +34,14 @@ inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size
     }
   return false;
 }
+
+/* Of a line that has a URL. That has no blank, and what came of it follows at once. */
+bool
+inf_fetch_line_has_error (const char *line, size_t size_bytes)
+{
+  static const char error[] = ", \"error\": ";
+  const char *next = memmem (line, size_bytes, ", ", 2);
+
+  return next && (size_t)(line + size_bytes - next) > strlen (error)
+         && memcmp (next, error, strlen (error)) == 0;
+}

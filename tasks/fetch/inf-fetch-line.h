@@ -5,3 +5,4 @@
 
 bool inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url,
                              size_t *ret_length);
+bool inf_fetch_line_has_error (const char *line, size_t size_bytes);

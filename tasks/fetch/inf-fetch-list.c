@@ -17,6 +17,8 @@
  * that of no rank, which comes after them. */
 
 #define NONE UINT32_MAX
+/* with which some editors begin a file */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Like a vector: room for one more of them, doubled where there is none. */
 static void *
@@ -77,6 +79,17 @@ inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskE
   return true;
 }
 
+/* Within a URL, # begins its fragment.
+ * Returns: @end where the line has no comment */
+static const char *
+find_comment (const char *line, const char *end)
+{
+  for (const char *c = line; c < end; c++)
+    if (*c == '#' && (c == line || isspace ((unsigned char)c[-1])))
+      return c;
+  return end;
+}
+
 /**
  * inf_fetch_list_add_lines:
  * @name: the file's, for errors
@@ -90,24 +103,32 @@ inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text
 {
   const char *end = text + size_bytes;
 
+  if (size_bytes >= strlen (BYTE_ORDER_MARK)
+      && memcmp (text, BYTE_ORDER_MARK, strlen (BYTE_ORDER_MARK)) == 0)
+    text += strlen (BYTE_ORDER_MARK);
   for (size_t line = 1; text < end; line++)
     {
       const char *line_end = memchr (text, '\n', (size_t)(end - text));
       const char *next = line_end ? line_end + 1 : end;
       InfTaskError problem = { .status = INF_TASK_OK };
 
-      line_end = line_end ? line_end : end;
+      line_end = find_comment (text, line_end ? line_end : end);
       while (text < line_end && isspace ((unsigned char)*text))
         text++;
       while (text < line_end && isspace ((unsigned char)line_end[-1]))
         line_end--;
-      if (text < line_end && *text != '#'
-          && !inf_fetch_list_add (list, text, (size_t)(line_end - text), &problem))
+      if (text < line_end && !inf_fetch_list_add (list, text, (size_t)(line_end - text), &problem))
         return inf_task_error_set (error, problem.status, "%.256s, line %zu: %.200s", name, line,
                                    problem.message);
       text = next;
     }
   return true;
+}
+
+bool
+inf_fetch_list_has (InfFetchList *list, const char *url, size_t length)
+{
+  return inf_text_table_find (&list->by_text, url, length) != NULL;
 }
 
 /* Returns: whether @url was still to be fetched, and now is not */

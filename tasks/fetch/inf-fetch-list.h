@@ -60,6 +60,7 @@ bool inf_fetch_is_url (const char *text, size_t length);
 bool inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskError *error);
 bool inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text,
                                size_t size_bytes, InfTaskError *error);
+bool inf_fetch_list_has (InfFetchList *list, const char *url, size_t length);
 bool inf_fetch_list_set_done (InfFetchList *list, const char *url, size_t length);
 void inf_fetch_list_clear (InfFetchList *list);
 

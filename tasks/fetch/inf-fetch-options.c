@@ -136,7 +136,7 @@ inf_fetch_options_print_help (void)
       "  -I, --head             ask for headers only\n"
       "  -b, --bodies           keep what servers send, in fetch-RANK.warc.gz\n"
       "  -r, --resume FILE      an earlier fetch.jsonl or fetch-RANK.jsonl: takes over its lines,\n"
-      "                         and fetches only what has none; may be given several times\n"
+      "                         and fetches only what has no answer; may be repeated\n"
       "  -c, --concurrency N    URLs at once on each rank (32)\n"
       "      --per-host N       URLs at once of one host, over all ranks (4)\n"
       "  -t, --timeout SECONDS  give up on a server that is silent, or slower than 1 KiB/s,\n"

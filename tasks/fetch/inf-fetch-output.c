@@ -27,9 +27,11 @@ fail_to_write (const InfFetchOutput *output, InfTaskError *error)
 }
 
 /* Takes the lines of an earlier output over, and their URLs off the list. A last line that was cut
- * off is left out. */
+ * off is left out; those of URLs that are not on the list are kept as they are.
+ * @tries_again: whether URLs that had no answer stay on the list */
 static bool
-take_over (InfOutputFile *file, InfFetchList *list, const char *path, InfTaskError *error)
+take_over (InfOutputFile *file, InfFetchList *list, const char *path, bool tries_again,
+           InfTaskError *error)
 {
   FILE *earlier = fopen (path, "re");
   char *line = NULL, *url = NULL;
@@ -54,8 +56,10 @@ take_over (InfOutputFile *file, InfFetchList *list, const char *path, InfTaskErr
           break;
         }
       /* in the parts of a run that was ended while it put them together, lines are there twice */
-      if (inf_fetch_list_set_done (list, url, length)
-          && !inf_output_file_write (file, line, (size_t)n, error))
+      bool is_kept = !inf_fetch_list_has (list, url, length)
+                     || (!(tries_again && inf_fetch_line_has_error (line, (size_t)n))
+                         && inf_fetch_list_set_done (list, url, length));
+      if (is_kept && !inf_output_file_write (file, line, (size_t)n, error))
         break;
     }
   if (ferror (earlier))
@@ -85,11 +89,11 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *r
   bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
 
   for (int i = 0; i < n_resume && is_good; i++)
-    is_good = take_over (&file, list, resume[i], error);
+    is_good = take_over (&file, list, resume[i], true, error);
   glob (PARTS_PATTERN, 0, NULL, &output->left);
   for (size_t i = 0; i < output->left.gl_pathc && is_good; i++)
     if (is_part (output->left.gl_pathv[i]))
-      is_good = take_over (&file, list, output->left.gl_pathv[i], error);
+      is_good = take_over (&file, list, output->left.gl_pathv[i], false, error);
   if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
     fprintf (stderr, "taskfetch: %zu of %zu URLs are taken over from an earlier run\n",
              list->n_done, list->n_urls);

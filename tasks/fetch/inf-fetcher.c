@@ -298,19 +298,39 @@ origin_length (const char *url)
   return (size_t)(host - url) + strcspn (host, "/?#");
 }
 
+/* Rules are about what the server will be asked for: libcurl takes "/a/../b" for "/b". */
+static bool
+is_allowed (const InfRobots *rules, const char *location)
+{
+  CURLU *url = curl_url ();
+  char *path = NULL, *query = NULL, *target;
+
+  if (curl_url_set (url, CURLUPART_URL, location, 0) == CURLUE_OK)
+    {
+      curl_url_get (url, CURLUPART_PATH, &path, 0);
+      curl_url_get (url, CURLUPART_QUERY, &query, 0);
+    }
+  if (asprintf (&target, "%s%s%s", path ? path : "/", query ? "?" : "", query ? query : "") < 0)
+    abort ();
+  bool may_fetch = inf_robots_allow (rules, target);
+  free (target);
+  curl_free (query);
+  curl_free (path);
+  curl_url_cleanup (url);
+  return may_fetch;
+}
+
 /* Whether @fetch may begin. Otherwise it is finished, or waits for a robots.txt. */
 static bool
 consult_robots (InfFetcher *self, Fetch *fetch)
 {
   size_t length = origin_length (fetch->location);
-  const char *path = fetch->location + length;
   InfRobotsEntry *entry;
 
   if (self->options->ignore_robots || fetch->robots)
     return true;
   entry = inf_robots_cache_get (&self->robots, fetch->location, length);
-  if (entry->state == INF_ROBOTS_KNOWN
-      && inf_robots_allow (&entry->rules, *path == '/' ? path : "/"))
+  if (entry->state == INF_ROBOTS_KNOWN && is_allowed (&entry->rules, fetch->location))
     return true;
   if (entry->state >= INF_ROBOTS_KNOWN)
     {

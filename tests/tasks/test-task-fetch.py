@@ -155,13 +155,23 @@ class Politeness(FetchCase):
     def test_robots(self):
         """Those of where a redirect leads, too."""
         server = self.make_server(robots="User-agent: *\nDisallow: /private\nAllow: /private/not\n")
-        paths = ["/a", "/private/a", "/private/not", "/to/private/b"]
+        paths = ["/a", "/private/a", "/private/not", "/to/private/b", "/a/../private/c"]
         lines = self.fetch(1, *[server.url + path for path in paths])
         self.assertEqual([lines[server.url + path].get("error") for path in paths],
-                         [None, "robots.txt asks not to fetch it", None, "robots.txt asks not to fetch it"])
+                         [None, "robots.txt asks not to fetch it", None, *["robots.txt asks not to fetch it"] * 2])
         self.assertEqual((server.count("/private/a"), server.count("/private/b"), server.count("/robots.txt")), (0, 0, 1))
         lines = self.fetch(1, "--ignore-robots", *[server.url + path for path in paths])
-        self.assertEqual([line["status"] for line in lines.values()], [200] * 4)
+        self.assertEqual([line["status"] for line in lines.values()], [200] * 5)
+
+    def test_resuming_tries_again_what_failed_and_drops_nothing(self):
+        server = self.make_server(robots="User-agent: *\nDisallow: /private\n")
+        other, answered, failed = (server.url + path for path in ("/other", "/a", "/private/a"))
+        self.fetch(1, other, answered, failed)
+        with open(self.path("list"), "w", encoding="utf-8-sig") as file:
+            file.write(f"{answered} # has its answer\n{failed}\n")
+        lines = self.fetch(1, "--ignore-robots", "--resume", "fetch.jsonl", "--input", "list")
+        self.assertEqual({url: line["status"] for url, line in lines.items()}, {other: 200, answered: 200, failed: 200})
+        self.assertEqual(server.count("/a"), 1)
 
 
 class Archives(FetchCase):
