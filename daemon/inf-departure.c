@@ -3,7 +3,6 @@
 #include "common/inf-error.h"
 
 #define POLL_INTERVAL_MS 250
-#define CLOSING_PATIENCE_MS 10000
 
 struct _InfDeparture
 {
@@ -43,7 +42,7 @@ stop_session (InfDeparture *self)
   if (self->is_stopping)
     return;
   self->is_stopping = TRUE;
-  inf_session_stop_async (self->session, "was disconnected by its owner", CLOSING_PATIENCE_MS,
+  inf_session_stop_async (self->session, "was disconnected by its owner", INF_SESSION_PATIENCE_MS,
                           on_stopped, g_rc_box_acquire (self));
 }
 

@@ -437,11 +437,16 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   InfNode *node = g_task_get_source_object (task);
 
-  if (node->session)
-    inf_session_stop_async (node->session, "is shutting down", 0, on_session_stopped,
-                            g_steal_pointer (&task));
-  else
-    g_task_return_boolean (task, TRUE);
+  if (!node->session)
+    {
+      g_task_return_boolean (task, TRUE);
+      return;
+    }
+  /* The outputs of leases don't outlast this run: who is there to take them home gets the time. */
+  gboolean has_clients = !inf_lender_is_idle (inf_session_get_lender (node->session));
+  inf_session_stop_async (node->session, "is shutting down",
+                          has_clients ? INF_SESSION_PATIENCE_MS : 0, on_session_stopped,
+                          g_steal_pointer (&task));
 }
 
 /**

@@ -195,6 +195,22 @@ typedef struct
   const char *job;
 } CancelledJob;
 
+/* It may have ended before, or been too far to be undone. */
+static void
+tell_how_it_ended (InfDBusJobs1 *jobs, const char *name, GError **error)
+{
+  g_autoptr (GVariant) job = NULL;
+  const char *state = "cancelled";
+
+  if (!inf_dbus_jobs1_call_get_sync (jobs, name, &job, NULL, error))
+    return;
+  g_variant_lookup (job, "state", "&s", &state);
+  if (g_str_equal (state, "cancelled"))
+    inf_terminal_message ("%s is cancelled.", name);
+  else
+    inf_terminal_message ("%s was not cancelled: its state is “%s”.", name, state);
+}
+
 static void
 on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -204,8 +220,8 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
 
   all->n_waiting--;
   if (inf_dbus_jobs1_call_cancel_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_terminal_message ("%s is cancelled.", cancelled->job);
-  else if (!all->error)
+    tell_how_it_ended (INF_DBUS_JOBS1 (source), cancelled->job, &error);
+  if (!all->error)
     all->error = g_steal_pointer (&error);
 }
 

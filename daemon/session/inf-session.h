@@ -17,6 +17,9 @@
 
 G_BEGIN_DECLS
 
+/* How long a host that stops waits for its clients to fetch their outputs and to settle. */
+#define INF_SESSION_PATIENCE_MS 10000
+
 #define INF_TYPE_SESSION (inf_session_get_type ())
 G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
 

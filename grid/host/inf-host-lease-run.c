@@ -16,7 +16,7 @@
 #define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define NEWS_POLL_MS 20
 
-/* The check: the sandbox and a link to every participant before this one, all at once. */
+/* The check: the sandbox and an answer of every participant before this one, all at once. */
 typedef struct
 {
   InfHostLease *lease;
@@ -60,13 +60,17 @@ typedef struct
 
 /* The client looks for the short id in the message, and plans the two apart. */
 static void
-on_linked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Dialling *dialling = user_data;
   g_autofree char *id = inf_peer_id_to_short (&dialling->other);
   g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
-  if (!inf_links_connect_finish (INF_LINKS (source), result, &error))
+  /* an earlier release has no such method, and saying so is an answer too */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NOT_FOUND))
+    g_clear_error (&error);
+  if (error)
     {
       g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
       g_message ("%s", error->message);
@@ -166,8 +170,9 @@ find_participants (InfHostLease *self, GError **error)
   return TRUE;
 }
 
+/* That a link is open says little: it stays so for ten seconds after its way was cut. */
 static void
-link_to_others (InfHostLease *self, Check *check)
+ping_others (InfHostLease *self, Check *check)
 {
   for (guint i = 0; i < self->prepare.participants->len; i++)
     {
@@ -178,8 +183,8 @@ link_to_others (InfHostLease *self, Check *check)
           = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
       Dialling dialling = { check, other->peer_id };
       check->pending++;
-      inf_links_connect_async (self->context->links, endpoint, self->cancellable, on_linked,
-                               g_memdup2 (&dialling, sizeof dialling));
+      inf_links_call_async (self->context->links, endpoint, INF_METHOD_HOST_PING, NULL, 0,
+                            self->cancellable, on_pinged, g_memdup2 (&dialling, sizeof dialling));
     }
 }
 
@@ -215,7 +220,7 @@ start_check (InfHostLease *lease, InfLinkCall *call)
   check->pending = 1;
   lease->sandbox = g_steal_pointer (&sandbox);
   g_signal_connect_object (lease->sandbox, "ended", G_CALLBACK (on_sandbox_ended), lease, 0);
-  link_to_others (lease, check);
+  ping_others (lease, check);
   inf_sandbox_start_async (lease->sandbox, lease->cancellable, on_sandbox_started, check);
 }
 

@@ -397,6 +397,12 @@ on_wait (InfLinkCall *call, gpointer user_data)
   inf_waiting_clients_serve (self->waiting_clients, call, is_admitted ? self->policy.slots : 0);
 }
 
+static void
+on_ping (InfLinkCall *call, gpointer user_data)
+{
+  inf_link_call_return (call, NULL);
+}
+
 /* A lease is shown to its client alone. Returns NULL after the call was answered. */
 static InfHostLease *
 find_for (InfLender *self, InfLinkCall *call, const guint8 *lease_id)
@@ -723,7 +729,7 @@ inf_lender_new (InfJobContext *context, const char *node_name)
     { INF_METHOD_LEASE_CLOSE, on_close },       { INF_METHOD_LEASE_RELEASE, on_release },
     { INF_METHOD_LEASE_MOVED, on_moved_asked }, { INF_METHOD_LEASE_TERMINATE, on_terminate },
     { INF_METHOD_LEASE_LOOK, on_look },         { INF_METHOD_SLOTS_WAIT, on_wait },
-    { INF_METHOD_LEASE_NOTICE, on_notice },
+    { INF_METHOD_LEASE_NOTICE, on_notice },     { INF_METHOD_HOST_PING, on_ping },
   };
   InfLender *self = g_object_new (INF_TYPE_LENDER, NULL);
 

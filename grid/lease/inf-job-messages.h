@@ -28,8 +28,9 @@
 /* From a host that is taken back to the job's other hosts: as lease.terminate, with a job id. */
 #define INF_METHOD_LEASE_NOTICE "lease.notice"
 
-/* Promises nothing, and so does not wait for the disk as the others do. */
+/* These promise nothing, and so do not wait for the disk as the others do. */
 #define INF_METHOD_SLOTS_WAIT "slots.wait" /* InfSlotWish → InfSlotOffer */
+#define INF_METHOD_HOST_PING "host.ping"   /* between the hosts of a job; both are empty */
 
 /* Kinds for inf_wire_encode(); this folder has 100 to 129 and 230 to 239. */
 #define INF_KIND_LEASE_PREPARE 100

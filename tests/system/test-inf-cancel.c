@@ -188,6 +188,14 @@ test_running_program_saves (void)
 }
 
 static void
+test_done (void)
+{
+  grid_must (grid, "oak", "run", "--name", "short", payload, "doze", "0", NULL);
+  g_autoptr (GridResult) result = grid_call (grid, "oak", "job", "cancel", "short-1", NULL);
+  g_assert_nonnull (strstr (result->err, "short-1 was not cancelled"));
+}
+
+static void
 test_collecting (void)
 {
   g_autofree char *job = NULL;
@@ -217,6 +225,7 @@ add_tests (void)
   g_test_add_func ("/cancel/running-saves", test_running_program_saves);
   g_test_add_func ("/cancel/staging", test_staging);
   g_test_add_func ("/cancel/collecting", test_collecting);
+  g_test_add_func ("/cancel/done", test_done);
   g_test_add_func ("/cancel/leasing", test_leasing);
 }
 

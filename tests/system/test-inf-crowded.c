@@ -172,17 +172,15 @@ test_forty_jobs (void)
   grid_await_clean (grid);
 }
 
-/* Each dials those before it in the plan, so both ways are blocked, and old links ended. */
+/* Each dials those before it in the plan, so both ways are blocked. The link of their last job is
+ * still open. */
 static void
 test_hosts_that_can_not_reach_each_other (void)
 {
+  grid_must (grid, "oak", "run", "--nodes", "2", "--host", "ash,fir", payload, "doze", "0", NULL);
+  grid_await_clean (grid);
   g_assert_true (inf_lab_block (grid->lab, "ash", "fir", NULL));
   g_assert_true (inf_lab_block (grid->lab, "fir", "ash", NULL));
-  grid_must (grid, "fir", "daemon", "stop", NULL);
-  grid_must (grid, "fir", "daemon", "start", NULL);
-  grid_await_peer_state (grid, "oak", "fir", "alive");
-  grid_set_hosting (grid, "fir", TRUE);
-  grid_await_peer_state (grid, "fir", "ash", "alive");
   grid_must (grid, "oak", "run", "--nodes", "2", "--host", "ash,fir,yew", payload, "doze", "0",
              NULL);
   guint n_before = count_leases ();

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* The submitter's node is killed, or stopped, while a job is under way: the job goes on when the
- * node is back, its result is whole, every account exact, and nothing is left behind. */
+/* A node is killed, or stopped, while a job is under way: the job goes on when the
+ * submitter's is back, its result is whole, every account exact, and nothing is left behind. */
 
 #define LARGE_BYTES (8 << 20)
 #define SLOW_MBIT 8
@@ -113,6 +113,47 @@ test_stopped_while_running (void)
 }
 
 static void
+start_host_again (const char *host)
+{
+  grid_must (grid, host, "daemon", "start", NULL);
+  grid_await_peer_state (grid, "oak", host, "alive");
+  grid_set_hosting (grid, host, TRUE);
+  grid_await_clean (grid);
+}
+
+static void
+test_host_stopped_while_collecting (void)
+{
+  g_autofree char *job = NULL;
+
+  set_rate ("elm", SLOW_MBIT);
+  job = grid_submit (grid, "oak", "--host", "elm", payload, "output", "3", NULL);
+  grid_await_state (grid, "oak", job, "collecting");
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  expect_result (job);
+  set_rate ("elm", 0);
+  start_host_again ("elm");
+}
+
+/* It is not taken for dead, and what the program saved comes home. */
+static void
+test_host_stopped_while_running (void)
+{
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--host", "elm", "--to", "/tmp/saved", payload, "save", NULL);
+
+  grid_await_waiting (grid, job, 1);
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), !=, 0);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  g_autofree char *saved = grid_read (grid, "oak", "saved/restart");
+  g_assert_nonnull (strstr (grid_text (shown, "reason"), "is shutting down"));
+  g_assert_cmpstr (saved, ==, "so far\n");
+  start_host_again ("elm");
+}
+
+static void
 add_tests (void)
 {
   payload = grid_payload ();
@@ -122,6 +163,8 @@ add_tests (void)
   g_test_add_func ("/killed/collecting", test_collecting);
   g_test_add_func ("/killed/stopped-while-queued", test_stopped_while_queued);
   g_test_add_func ("/killed/stopped-while-running", test_stopped_while_running);
+  g_test_add_func ("/killed/host-stopped-while-collecting", test_host_stopped_while_collecting);
+  g_test_add_func ("/killed/host-stopped-while-running", test_host_stopped_while_running);
 }
 
 int
