@@ -19,14 +19,18 @@ vm_prepare() {
 # off, and gives the status that it left in $work/status. In the machine, the caller's terminal is /dev/ttyS0; where
 # there is none, /dev/ttyS0 takes output and /dev/ttyS1 errors.
 vm_run() {
-  local megabytes=$1 free kernel
+  local megabytes=$1 core free kernel
   shift
   # The memory is a file, best in memory itself; but containers have a tiny /dev/shm.
   free=$(df --output=avail --block-size=1M /dev/shm 2>/dev/null | tail -n 1)
   export TMPDIR=/tmp
   [ "${free:-0}" -le "$megabytes" ] || TMPDIR=/dev/shm
 
-  kernel=(setpriv --pdeathsig TERM linux.uml "mem=${megabytes}M" "uml_dir=$work/" rw quiet con=null "con0=null,fd:3" "$@")
+  # It has one processor anyway, and each system call in it is a switch between two processes here: on one core that
+  # is several times as fast. Any will do, and this shell's is one that it may use.
+  core=$(sed 's/.*) //' "/proc/$BASHPID/stat" | cut -d ' ' -f 37)
+
+  kernel=(taskset --cpu-list "$core" setpriv --pdeathsig TERM linux.uml "mem=${megabytes}M" "uml_dir=$work/" rw quiet con=null "con0=null,fd:3" "$@")
   if [ -e "$work/interactive" ]; then
     # The kernel changes how the terminal works; so it gets one of its own.
     SHELL=/bin/sh script --quiet --command "${kernel[*]@Q} ssl0=fd:0,fd:1 3>'$work/console'" /dev/null || true
