@@ -46,6 +46,7 @@ void inf_dht_row_free (InfDhtRow *row);
  * @INF_DHT_ACCEPT: accept this state
  * @INF_DHT_FORGET: every owner has the deletion with this number: drop the key
  * @INF_DHT_COPY: give a new owner what you have of a shard
+ * @INF_DHT_PEEK: say what there is, to any member
  */
 typedef enum
 {
@@ -53,9 +54,11 @@ typedef enum
   INF_DHT_ACCEPT,
   INF_DHT_FORGET,
   INF_DHT_COPY,
+  INF_DHT_PEEK,
 } InfDhtVerb;
 
-#define INF_DHT_N_VERBS (INF_DHT_COPY + 1)
+#define INF_DHT_N_VERBS (INF_DHT_PEEK + 1)
+#define INF_DHT_KNOWS_ALL G_MAXUINT64
 
 /**
  * InfDhtRequest:
@@ -63,7 +66,8 @@ typedef enum
  * @epoch: the epoch that the asker is in
  * @key: the key; of %INF_DHT_COPY the last one that the asker got, "" at first
  * @number: under which number; of %INF_DHT_COPY the digest of what the asker has, 0 if nothing
- * @known: of %INF_DHT_PREPARE: what the asker has accepted itself, so it need not be sent
+ * @known: of %INF_DHT_PREPARE: what the asker has accepted itself, so it need not be sent; of
+ *   %INF_DHT_PEEK: %INF_DHT_KNOWS_ALL if no item is wanted
  * @shard: of %INF_DHT_COPY: the shard
  * @state: of %INF_DHT_ACCEPT: the state
  */

@@ -1,15 +1,20 @@
 #include "discovery/table/inf-dht-private.h"
 
 #include "common/inf-error.h"
+#include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-order-message.h"
+#include "discovery/table/inf-dht-peek.h"
 
 #include <string.h>
 
 /* Routes requests to the table. Each order goes to the first live owner of its key, who carries it
- * out. Another owner is tried only if it is certain that nothing has changed. */
+ * out. Another owner is tried only if it is certain that nothing has changed. A read first looks
+ * whether a majority of the owners has the same. */
 
 #define PATIENCE_US (10 * (gint64)G_USEC_PER_SEC)
 #define ORDER_TIMEOUT_MS 12000
+/* Short, since an order gets by without an owner that is stuck. */
+#define PEEK_TIMEOUT_MS 1000
 #define AGAIN_MS 100
 #define WATCH_TIMEOUT_MS 60000
 #define WATCH_S 50
@@ -32,9 +37,17 @@ typedef struct
   InfPeerId owners[INF_DHT_MAX_OWNERS];
   guint n_owners;
   guint owner; /* who is asked */
+  InfDhtPeek peek;
   GError *last_error;
   guint timer;
 } Ask;
+
+/* The question to one of the owners that a read peeks at */
+typedef struct
+{
+  GTask *task;
+  guint index;
+} Peeking;
 
 /* A peer that waits for a key to change */
 typedef struct
@@ -61,6 +74,7 @@ ask_free (gpointer data)
   if (ask->timer)
     g_source_remove (ask->timer);
   g_clear_error (&ask->last_error);
+  inf_dht_peek_clear (&ask->peek);
   inf_dht_order_clear (&ask->order);
   inf_dht_unref (ask->dht);
   g_free (ask);
@@ -289,6 +303,50 @@ send_order (GTask *task)
 }
 
 static void
+on_peeked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Peeking *peeking = user_data;
+  g_autoptr (GTask) task = peeking->task;
+  Ask *ask = g_task_get_task_data (task);
+  g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, NULL);
+  g_auto (InfDhtReply) reply = { 0 };
+  gboolean has_reply = bytes && inf_dht_reply_decode (&reply, bytes, NULL);
+
+  if (!inf_dht_peek_take_reply (&ask->peek, peeking->index, has_reply ? &reply : NULL))
+    return;
+  if (ask->dht->error)
+    g_task_return_error (task, g_error_copy (ask->dht->error));
+  else if (ask->peek.is_agreed)
+    take_outcome (task, &(InfDhtOutcome){ .result = INF_DHT_DONE, .state = ask->peek.state });
+  else
+    send_order (task);
+}
+
+/* Returns: whether enough owners are there for that */
+static gboolean
+peek_at_owners (GTask *task)
+{
+  Ask *ask = g_task_get_task_data (task);
+  guint64 epoch = inf_dht_replica_get_epoch (ask->dht->replica)->number;
+
+  inf_dht_peek_begin (&ask->peek, ask->n_owners);
+  if (ask->n_owners == 0 || !inf_dht_is_there (ask->dht, &ask->owners[ask->peek.n_asked - 1]))
+    return FALSE;
+  for (guint i = 0; i < ask->peek.n_asked; i++)
+    {
+      const InfDhtRequest request = inf_dht_peek_make_request (i, epoch, ask->order.key);
+      g_autoptr (InfEndpoint) endpoint = inf_dht_find_endpoint (ask->dht, &ask->owners[i]);
+      g_autoptr (GBytes) bytes = inf_dht_request_encode (&request);
+      const Peeking peeking = { g_object_ref (task), i };
+
+      inf_links_call_async (ask->dht->links, endpoint, INF_DHT_METHOD_VOTE, bytes, PEEK_TIMEOUT_MS,
+                            g_task_get_cancellable (task), on_peeked,
+                            g_memdup2 (&peeking, sizeof peeking));
+    }
+  return TRUE;
+}
+
+static void
 on_linked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
@@ -340,7 +398,8 @@ begin_ask (GTask *task)
     }
   if (ask->order.action == INF_DHT_GET)
     {
-      send_order (task);
+      if (ask->owner > 0 || !peek_at_owners (task))
+        send_order (task);
       return;
     }
   g_autoptr (InfEndpoint) endpoint = inf_dht_find_endpoint (ask->dht, &ask->owners[ask->owner]);

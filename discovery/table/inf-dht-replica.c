@@ -524,8 +524,20 @@ describe_register (const Shard *shard, const Register *reg, guint64 known, InfDh
   ret->accepted = reg->accepted;
   ret->is_vote = reg->accepted > shard->base;
   inf_dht_state_copy (&ret->state, &reg->state);
-  if (known == reg->accepted)
+  if (known == reg->accepted || known == INF_DHT_KNOWS_ALL)
     g_clear_pointer (&ret->state.item, g_bytes_unref);
+}
+
+static InfDhtVerdict
+peek (const Shard *shard, const InfDhtRequest *request, InfDhtReply *ret, guint64 *saved_by)
+{
+  const Register *reg = g_tree_lookup (shard->registers, request->key);
+
+  if (!shard->is_ready)
+    return INF_DHT_NOT_READY;
+  describe_register (shard, reg, request->known, ret);
+  *saved_by = reg ? reg->saved_by : 0;
+  return INF_DHT_GRANTED;
 }
 
 static InfDhtVerdict
@@ -655,6 +667,8 @@ inf_dht_replica_answer (InfDhtReplica *replica, const InfPeerId *asker,
     ret->verdict = INF_DHT_OTHER_EPOCH;
   else if (is_copy)
     ret->verdict = copy_shard (replica, request, ret);
+  else if (request->verb == INF_DHT_PEEK)
+    ret->verdict = peek (shard, request, ret, &saved_by);
   else if (!shard->is_ready || !may_propose (replica, asker, request->key)
            || (request->number > replica->clock && request->number - replica->clock > MAX_LEAP))
     ret->verdict = INF_DHT_NOT_READY;

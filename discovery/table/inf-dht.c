@@ -338,6 +338,7 @@ on_vote_asked (InfLinkCall *call, gpointer user_data)
 
   if (inf_dht_check_ready (self, &error)
       && inf_dht_request_decode (&request, inf_link_call_get_request (call), &error)
+      && request.verb != INF_DHT_PEEK
       && request.epoch == inf_dht_replica_get_epoch (self->replica)->number
       && !inf_dht_epoch_has (inf_dht_replica_get_epoch (self->replica),
                              inf_link_call_get_peer_id (call)))

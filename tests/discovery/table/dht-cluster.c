@@ -2,6 +2,7 @@
 
 #include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-item.h"
+#include "discovery/table/inf-dht-peek.h"
 #include "tests/sim/inf-event-queue.h"
 #include "tests/sim/inf-sim-random.h"
 
@@ -15,6 +16,8 @@
 #define N_CLIENTS 4
 #define N_KEYS 3
 #define CALL_TIMEOUT_US (1000 * 1000)
+/* Of tickets: far above those of a core */
+#define FIRST_PEEK_ID (G_GUINT64_CONSTANT (1) << 62)
 
 typedef struct
 {
@@ -60,6 +63,7 @@ typedef struct
   gboolean has_lost_disk;
   InfKeypair *keypair;
   DhtHistory *history;
+  GPtrArray *peeks; /* Peek, all that there were */
   guint64 last_item;
   guint64 last_seen[N_KEYS];
   DhtRun *run;
@@ -319,6 +323,8 @@ on_request (Node *node, const Message *message)
   send_held (node);
 }
 
+static void on_peeked (InfDhtTicket ticket, const InfDhtReply *reply);
+
 static void
 on_reply (Node *node, const Message *message, guint from)
 {
@@ -328,8 +334,11 @@ on_reply (Node *node, const Message *message, guint from)
     return;
   if (message->bytes)
     g_assert_true (inf_dht_reply_decode (&reply, message->bytes, NULL));
-  inf_dht_core_take_reply (node->core, message->ticket, &cluster->nodes[from].id,
-                           message->bytes ? &reply : NULL, cluster->now_us);
+  if (message->ticket.id >= FIRST_PEEK_ID)
+    on_peeked (message->ticket, message->bytes ? &reply : NULL);
+  else
+    inf_dht_core_take_reply (node->core, message->ticket, &cluster->nodes[from].id,
+                             message->bytes ? &reply : NULL, cluster->now_us);
 }
 
 static void
@@ -381,6 +390,60 @@ on_done (const InfDhtOutcome *outcome, gpointer user_data)
   g_free (wish);
 }
 
+typedef struct
+{
+  InfDhtPeek peek;
+  Node *node;
+  Wish *wish; /* NULL once it is over */
+} Peek;
+
+static void
+peek_free (Peek *peek)
+{
+  inf_dht_peek_clear (&peek->peek);
+  g_free (peek->wish);
+  g_free (peek);
+}
+
+static void
+on_peeked (InfDhtTicket ticket, const InfDhtReply *reply)
+{
+  Peek *peek = cluster->peeks->pdata[ticket.id - FIRST_PEEK_ID];
+
+  if (!inf_dht_peek_take_reply (&peek->peek, ticket.step, reply))
+    return;
+  Wish *wish = g_steal_pointer (&peek->wish);
+  const InfDhtOrder order = { .action = INF_DHT_GET, .key = (char *)keys[wish->key] };
+
+  cluster->run->n_peeked += peek->peek.is_agreed;
+  if (peek->peek.is_agreed)
+    on_done (&(InfDhtOutcome){ .result = INF_DHT_DONE, .state = peek->peek.state }, wish);
+  else
+    inf_dht_core_order (peek->node->core, &order, cluster->now_us, on_done, wish);
+}
+
+static void
+peek_at_owners (Node *node, Wish *wish)
+{
+  const InfDhtEpoch *epoch = inf_dht_replica_get_epoch (node->replica);
+  InfDhtMember owners[INF_DHT_MAX_MEMBERS];
+  guint n_owners = inf_dht_owners_of_key (epoch, keys[wish->key], owners);
+  guint first = (guint)below (n_owners);
+  guint64 id = FIRST_PEEK_ID + cluster->peeks->len;
+  Peek *peek = g_new0 (Peek, 1);
+
+  peek->node = node;
+  peek->wish = wish;
+  g_ptr_array_add (cluster->peeks, peek);
+  inf_dht_peek_begin (&peek->peek, n_owners);
+  for (guint i = 0; i < peek->peek.n_asked; i++)
+    {
+      const InfDhtRequest request = inf_dht_peek_make_request (i, epoch->number, keys[wish->key]);
+
+      ask (&owners[(first + i) % n_owners].id, &request, (InfDhtTicket){ id, i }, node);
+    }
+}
+
 static void
 make_wish (guint client)
 {
@@ -409,7 +472,10 @@ make_wish (guint client)
       order.item = inf_dht_item_sign (cluster->keypair, order.key, value, order.ttl_s, 0);
       wish->event->item = cluster->last_item;
     }
-  inf_dht_core_order (node->core, &order, cluster->now_us, on_done, wish);
+  if (order.action == INF_DHT_GET && below (2) == 0)
+    peek_at_owners (node, wish);
+  else
+    inf_dht_core_order (node->core, &order, cluster->now_us, on_done, wish);
   g_clear_pointer (&order.item, g_bytes_unref);
 }
 
@@ -628,6 +694,7 @@ dht_cluster_run (guint64 seed, gint64 length_us, const DhtFaults *faults, DhtRun
   cluster = &self;
   self.events = inf_event_queue_new ();
   self.history = dht_history_new ();
+  self.peeks = g_ptr_array_new_with_free_func ((GDestroyNotify)peek_free);
   self.keypair = inf_keypair_from_seed (seed_bytes);
   for (guint i = 0; i < N_NODES; i++)
     {
@@ -665,6 +732,7 @@ dht_cluster_run (guint64 seed, gint64 length_us, const DhtFaults *faults, DhtRun
       g_hash_table_unref (self.nodes[i].backup);
     }
   inf_event_queue_free (self.events);
+  g_ptr_array_unref (self.peeks);
   dht_history_free (self.history);
   inf_keypair_unref (self.keypair);
 }

@@ -26,6 +26,7 @@ typedef struct
 /**
  * DhtRun:
  * @n_done: orders that were carried out
+ * @n_peeked: of these, reads that took one round trip
  * @n_refused: those that were refused for want of a majority
  * @n_unclear: those without a clear answer
  * @n_epochs: how many epochs there were
@@ -36,6 +37,7 @@ typedef struct
 typedef struct
 {
   guint n_done;
+  guint n_peeked;
   guint n_refused;
   guint n_unclear;
   guint64 n_epochs;

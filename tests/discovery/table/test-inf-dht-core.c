@@ -9,7 +9,7 @@ run_many (const DhtFaults *faults)
   const char *only = g_getenv ("INFINITY_DHT_SEED");
   guint first = only ? (guint)g_ascii_strtoull (only, NULL, 10) : 0;
   guint n_seeds = only ? 1 : g_test_slow () ? 1000 : 5;
-  guint n_done = 0, n_refused = 0, n_unclear = 0, n_epochs = 0;
+  guint n_done = 0, n_peeked = 0, n_refused = 0, n_unclear = 0, n_epochs = 0;
 
   for (guint seed = first; seed < first + n_seeds; seed++)
     {
@@ -18,14 +18,16 @@ run_many (const DhtFaults *faults)
       if (run.violation)
         g_error ("seed %u: %s", seed, run.violation);
       n_done += run.n_done;
+      n_peeked += run.n_peeked;
       n_refused += run.n_refused;
       n_unclear += run.n_unclear;
       n_epochs += (guint)run.n_epochs;
     }
-  g_test_message ("%u orders done, %u refused, %u unclear; %u epochs", n_done, n_refused, n_unclear,
-                  n_epochs);
+  g_test_message ("%u orders done, %u by peeking; %u refused, %u unclear; %u epochs", n_done,
+                  n_peeked, n_refused, n_unclear, n_epochs);
   /* A single run may have bad luck throughout. */
   g_assert_cmpuint (n_done, >, only ? 0 : 20 * n_unclear);
+  g_assert_cmpuint (n_peeked, >, 0);
 }
 
 static void
