@@ -67,6 +67,13 @@ inf_dht_entry_clear (InfDhtEntry *entry)
 }
 
 static void
+entry_free (gpointer entry)
+{
+  inf_dht_entry_clear (entry);
+  g_free (entry);
+}
+
+static void
 ask_free (gpointer data)
 {
   Ask *ask = data;
@@ -121,7 +128,7 @@ return_state (GTask *task, const InfDhtState *state, gboolean is_stale)
   if (!state->item || ask->order.action != INF_DHT_GET
       || inf_dht_item_open (&entry->item, ask->order.key, state->item, &error))
     {
-      g_task_return_pointer (task, entry, g_free);
+      g_task_return_pointer (task, entry, entry_free);
       return;
     }
   g_free (entry);
@@ -312,6 +319,8 @@ on_peeked (GObject *source, GAsyncResult *result, gpointer user_data)
   g_auto (InfDhtReply) reply = { 0 };
   gboolean has_reply = bytes && inf_dht_reply_decode (&reply, bytes, NULL);
 
+  if (has_reply && reply.verdict == INF_DHT_OTHER_EPOCH)
+    inf_dht_news_exchange (ask->dht, &ask->owners[peeking->index]);
   if (!inf_dht_peek_take_reply (&ask->peek, peeking->index, has_reply ? &reply : NULL))
     return;
   if (ask->dht->error)
@@ -390,7 +399,7 @@ begin_ask (GTask *task)
   if (ask->may_be_old)
     {
       g_auto (InfDhtState) state = { 0 };
-      if (inf_dht_replica_peek (ask->dht->replica, ask->order.key, &state))
+      if (inf_dht_replica_lookup (ask->dht->replica, ask->order.key, &state))
         {
           return_state (task, &state, TRUE);
           return;
@@ -726,7 +735,7 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
     }
   guint64 used_bytes
       = inf_dht_replica_get_used_bytes (self->replica, caller, inf_dht_key_is_of_job (order->key));
-  if (inf_dht_replica_peek (self->replica, order->key, &old) && old.item
+  if (inf_dht_replica_lookup (self->replica, order->key, &old) && old.item
       && inf_peer_id_equal (&old.writer, caller))
     used_bytes -= g_bytes_get_size (old.item);
   else
@@ -795,7 +804,7 @@ on_watch (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
-  inf_dht_replica_peek (self->replica, order.key, &state);
+  inf_dht_replica_lookup (self->replica, order.key, &state);
   if (current_version (&state) != order.if_version)
     {
       inf_link_call_return (call, NULL);

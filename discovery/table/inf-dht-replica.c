@@ -884,7 +884,7 @@ inf_dht_replica_count_keys (const InfDhtReplica *replica)
 }
 
 /**
- * inf_dht_replica_peek:
+ * inf_dht_replica_lookup:
  * @replica: a replica
  * @key: a key
  * @ret: (out): what this node has of it, which may be old, or not agreed on
@@ -892,7 +892,7 @@ inf_dht_replica_count_keys (const InfDhtReplica *replica)
  * Returns: whether it owns @key and knows it
  */
 gboolean
-inf_dht_replica_peek (const InfDhtReplica *replica, const char *key, InfDhtState *ret)
+inf_dht_replica_lookup (const InfDhtReplica *replica, const char *key, InfDhtState *ret)
 {
   const Shard *shard = &replica->shards[inf_dht_shard_of (key)];
   const Register *reg = g_tree_lookup (shard->registers, key);

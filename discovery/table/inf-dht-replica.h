@@ -50,7 +50,7 @@ gboolean inf_dht_replica_is_ready (const InfDhtReplica *replica, guint shard);
 guint64 inf_dht_replica_get_used_bytes (const InfDhtReplica *replica, const InfPeerId *writer,
                                         gboolean by_jobs);
 guint inf_dht_replica_count_keys (const InfDhtReplica *replica);
-gboolean inf_dht_replica_peek (const InfDhtReplica *replica, const char *key, InfDhtState *ret);
+gboolean inf_dht_replica_lookup (const InfDhtReplica *replica, const char *key, InfDhtState *ret);
 InfDhtPage *inf_dht_replica_list (const InfDhtReplica *replica, const char *prefix,
                                   const char *after);
 InfDhtReport inf_dht_replica_make_report (const InfDhtReplica *replica);

@@ -15,6 +15,8 @@
 #define MAX_DAEMONS 4
 #define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define NEWS_POLL_MS 20
+/* With the wait for news, less than the client gives a check. */
+#define PING_TIMEOUT_MS 18000
 
 /* The check: the sandbox and an answer of every participant before this one, all at once. */
 typedef struct
@@ -70,8 +72,11 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   /* an earlier release has no such method, and saying so is an answer too */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NOT_FOUND))
     g_clear_error (&error);
-  if (error)
+  if (error && !g_cancellable_is_cancelled (dialling->check->lease->cancellable))
     {
+      /* whatever the other one has said, this host is not to blame */
+      error->domain = INF_ERROR;
+      error->code = INF_ERROR_UNREACHABLE;
       g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
       g_message ("%s", error->message);
     }
@@ -183,8 +188,9 @@ ping_others (InfHostLease *self, Check *check)
           = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
       Dialling dialling = { check, other->peer_id };
       check->pending++;
-      inf_links_call_async (self->context->links, endpoint, INF_METHOD_HOST_PING, NULL, 0,
-                            self->cancellable, on_pinged, g_memdup2 (&dialling, sizeof dialling));
+      inf_links_call_async (self->context->links, endpoint, INF_METHOD_HOST_PING, NULL,
+                            PING_TIMEOUT_MS, self->cancellable, on_pinged,
+                            g_memdup2 (&dialling, sizeof dialling));
     }
 }
 

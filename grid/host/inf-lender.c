@@ -40,6 +40,7 @@ struct _InfLender
   GHashTable *leases; /* the id's bytes (a GBytes) → InfHostLease */
   GPtrArray *waiters; /* of GTask: until no lease is left */
   guint patience_timer;
+  gboolean has_extended_patience;
   InfWaitingClients *waiting_clients;
   InfInputCache *cache;
   guint cache_timer; /* while it keeps something */
@@ -908,15 +909,17 @@ inf_lender_end_all_async (InfLender *lender, const char *reason, GAsyncReadyCall
   withdraw_all (lender, reason, lender->policy.notice_s, callback, user_data);
 }
 
-/* Gives up the outputs and bills of leases that are over, but not while this host still keeps their
- * clients waiting. */
+/* Gives up the outputs and bills of leases that are over, after as long again if this host itself
+ * keeps their clients waiting. */
 static gboolean
 on_patience_over (gpointer user_data)
 {
   InfLender *self = user_data;
   g_autoptr (GPtrArray) leases = inf_lender_list (self);
 
-  if (has_lease_that (self, inf_host_lease_is_collecting))
+  self->has_extended_patience
+      = !self->has_extended_patience && has_lease_that (self, inf_host_lease_is_collecting);
+  if (self->has_extended_patience)
     return G_SOURCE_CONTINUE;
   self->patience_timer = 0;
   for (guint i = 0; i < leases->len; i++)

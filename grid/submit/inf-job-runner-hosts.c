@@ -455,18 +455,22 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
                              inf_job_answer_new (runner, action->round, NULL));
 }
 
-/* A host that can't reach another names it by its short id. Returns: whether that is so */
+/* A host that can't reach another names it by its short id; what follows may be that one's words.
+ * Returns: whether that is so */
 static gboolean
 tell_hosts_apart (InfJobAnswer *answer, const GError *error)
 {
   GPtrArray *hosts = inf_job_get_hosts (answer->runner->job);
+  const char *named
+      = inf_error_is_unreachable (error) ? strstr (error->message, "of the job (") : NULL;
 
-  for (guint i = 0; inf_error_is_unreachable (error) && i < hosts->len; i++)
+  for (guint i = 0; named && i < hosts->len; i++)
     {
       const InfJobHost *other = hosts->pdata[i];
       g_autofree char *id = inf_peer_id_to_short (&other->peer_id);
 
-      if (inf_peer_id_equal (&other->peer_id, &answer->host) || !strstr (error->message, id))
+      if (inf_peer_id_equal (&other->peer_id, &answer->host)
+          || !g_str_has_prefix (strchr (named, '(') + 1, id))
         continue;
       g_signal_emit_by_name (answer->runner, "hosts-apart", &answer->host, &other->peer_id);
       return TRUE;
