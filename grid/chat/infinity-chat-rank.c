@@ -93,6 +93,20 @@ find_sockets (Rank *rank)
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
 
+/* MPI_Wait() for when the sockets are not known, or no longer looked at. Spinning would take the
+ * processor from the very nodes that carry what it waits for. */
+static void
+await_request (MPI_Request *request)
+{
+  for (int is_done, pause_ms = 1;; pause_ms += pause_ms < SEND_AGAIN_MS)
+    {
+      MPI_Test (request, &is_done, MPI_STATUS_IGNORE);
+      if (is_done)
+        return;
+      poll (NULL, 0, pause_ms);
+    }
+}
+
 /* Only one message at a time is being sent: what comes meanwhile waits in the socket, and who sends
  * there notices. Now and then one is synchronous, as Open MPI would keep any number of small ones
  * at the receiver. */
@@ -111,7 +125,8 @@ read_wire (Rank *rank)
                 &rank->sending);
   else
     {
-      MPI_Send (NULL, 0, MPI_BYTE, rank->other, TAG_END, MPI_COMM_WORLD);
+      MPI_Isend (NULL, 0, MPI_BYTE, rank->other, TAG_END, MPI_COMM_WORLD, &rank->sending);
+      await_request (&rank->sending);
       rank->is_over = 1;
     }
 }
@@ -217,10 +232,11 @@ main (int argc, char **argv)
   if (rank.wire_fd < 0)
     MPI_Abort (MPI_COMM_WORLD, 1);
   rank.other = 1 - index;
-  rank.sending = rank.receiving = MPI_REQUEST_NULL;
-  /* from here on the two are connected, and the sockets there */
-  MPI_Sendrecv (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, &answer, 1, MPI_BYTE, rank.other,
-                TAG_DATA, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
+  MPI_Irecv (&answer, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.receiving);
+  MPI_Isend (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.sending);
+  await_request (&rank.sending);
+  await_request (&rank.receiving);
+  /* now the two are connected, and the sockets there */
   find_sockets (&rank);
   carry (&rank);
   /* The other may be blocked for good, and nothing is left to be said: mpiexec ends it. */
