@@ -252,7 +252,7 @@ start_node (Node *node)
   while (g_hash_table_iter_next (&iter, &name, &row))
     g_assert_true (inf_dht_replica_load (node->replica, name, row, NULL));
   inf_dht_replica_start (node->replica, cluster->now_us);
-  if (node == &cluster->nodes[0] && g_hash_table_size (node->disk) == 0)
+  if (node == &cluster->nodes[0] && !g_hash_table_contains (node->disk, "epoch"))
     inf_dht_replica_begin (node->replica);
   node->core = inf_dht_core_new (node->replica, &node->id, &port, node);
   inf_dht_core_wake (node->core, cluster->now_us);
