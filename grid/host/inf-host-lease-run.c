@@ -15,7 +15,7 @@
 #define MAX_DAEMONS 4
 #define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define NEWS_POLL_MS 20
-/* With the wait for news, less than the client gives a check. */
+/* Of the first try; a second has half. The client gives a check 25 s. */
 #define PING_TIMEOUT_MS 18000
 
 /* The check: the sandbox and an answer of every participant before this one, all at once. */
@@ -57,22 +57,41 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
 typedef struct
 {
   Check *check;
-  InfPeerId other;
-} Dialling;
+  InfEndpoint *other;
+  guint n_tries;
+} Ping;
+
+static void on_pinged (GObject *source, GAsyncResult *result, gpointer user_data);
+
+static void
+send_ping (Ping *ping)
+{
+  InfHostLease *lease = ping->check->lease;
+
+  ping->n_tries++;
+  inf_links_call_async (lease->context->links, ping->other, INF_METHOD_HOST_PING, NULL,
+                        PING_TIMEOUT_MS / ping->n_tries, lease->cancellable, on_pinged, ping);
+}
 
 /* The client looks for the short id in the message, and plans the two apart. */
 static void
 on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Dialling *dialling = user_data;
-  g_autofree char *id = inf_peer_id_to_short (&dialling->other);
+  Ping *ping = user_data;
+  g_autofree char *id = inf_peer_id_to_short (inf_endpoint_get_peer_id (ping->other));
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
+  /* An old link may die of a cut that is over, as TCP waits long before it tries again. */
+  if (inf_error_is_unreachable (error) && ping->n_tries == 1)
+    {
+      send_ping (ping);
+      return;
+    }
   /* an earlier release has no such method, and saying so is an answer too */
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_NOT_FOUND))
+  if (inf_error_is_not_found (error))
     g_clear_error (&error);
-  if (error && !g_cancellable_is_cancelled (dialling->check->lease->cancellable))
+  if (error && !g_cancellable_is_cancelled (ping->check->lease->cancellable))
     {
       /* whatever the other one has said, this host is not to blame */
       error->domain = INF_ERROR;
@@ -80,7 +99,9 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
       g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
       g_message ("%s", error->message);
     }
-  check_answered (dialling->check, error);
+  check_answered (ping->check, error);
+  inf_endpoint_unref (ping->other);
+  g_free (ping);
 }
 
 static void
@@ -184,13 +205,11 @@ ping_others (InfHostLease *self, Check *check)
       const InfLeaseParticipant *other = self->prepare.participants->pdata[i];
       if (other->index >= self->prepare.own_index)
         continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
-      Dialling dialling = { check, other->peer_id };
+      Ping *ping = g_new0 (Ping, 1);
+      ping->check = check;
+      ping->other = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
       check->pending++;
-      inf_links_call_async (self->context->links, endpoint, INF_METHOD_HOST_PING, NULL,
-                            PING_TIMEOUT_MS, self->cancellable, on_pinged,
-                            g_memdup2 (&dialling, sizeof dialling));
+      send_ping (ping);
     }
 }
 
