@@ -3,6 +3,7 @@
 #include "client/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
+#include "common/inf-paths.h"
 
 #include <sys/un.h>
 
@@ -121,7 +122,8 @@ try_connect (gpointer user_data, GError **error)
  * inf_client_connect:
  * @error: %INF_ERROR_UNREACHABLE
  *
- * Connects to this user's infinityd, and starts it when it does not run.
+ * Connects to this user's infinityd, and starts it when it does not run. The system's node is
+ * systemd's to start.
  *
  * Returns: (transfer full): the connection
  */
@@ -137,6 +139,8 @@ inf_client_connect (GError **error)
   client = connect_to_socket (path, &reason);
   if (client)
     return client;
+  if (inf_paths_is_systems_node ())
+    return inf_client_connect_running (error);
   if (!inf_error_is_not_found (reason))
     {
       g_propagate_error (error, g_steal_pointer (&reason));
@@ -166,8 +170,9 @@ inf_client_connect_running (GError **error)
   if (client)
     return client;
   if (inf_error_is_not_found (reason))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                         "Infinity is not running; “infinity daemon start” starts it");
+    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "Infinity is not running; “%s” starts it",
+                 inf_paths_is_systems_node () ? "sudo systemctl start infinity"
+                                              : "infinity daemon start");
   else
     g_propagate_error (error, g_steal_pointer (&reason));
   return NULL;

@@ -22,6 +22,21 @@ inf_paths_state_dir (void)
 }
 
 /**
+ * inf_paths_is_systems_node:
+ *
+ * Returns: whether the state directory is that of the system's service, `infinity.service`. A
+ *   container has the same directory, and no systemd.
+ */
+gboolean
+inf_paths_is_systems_node (void)
+{
+  g_autofree char *state_dir = inf_paths_state_dir ();
+
+  return g_str_equal (state_dir, "/var/lib/infinity")
+         && g_file_test ("/run/systemd/system", G_FILE_TEST_IS_DIR);
+}
+
+/**
  * inf_paths_socket:
  * @state_dir: a node's state directory
  *

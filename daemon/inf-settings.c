@@ -279,11 +279,13 @@ report_unknown_keys (GKeyFile *file)
   g_autoptr (GKeyFile) known = make_key_file (&defaults);
   g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
 
+  g_key_file_set_string (known, "join", "invite", "");
+  g_key_file_set_string (known, "join", "name", "");
   for (char **group = groups; *group; group++)
     {
       g_auto (GStrv) keys = g_key_file_get_keys (file, *group, NULL, NULL);
 
-      for (char **key = keys; *key && !g_str_equal (*group, "join"); key++)
+      for (char **key = keys; *key; key++)
         if (!g_key_file_has_key (known, *group, *key, NULL))
           g_message ("settings.ini: [%s] %s is unknown, and ignored", *group, *key);
     }

@@ -22,6 +22,8 @@
 
 #define OWN_NICE 10
 #define RENEWAL_INTERVAL_MS 1000
+/* Starting again would not help; the units know it. */
+#define EXIT_HOPELESS 3
 
 /* The node's program: opens the state directory, serves D-Bus, and runs until it is told to stop.
  */
@@ -230,5 +232,8 @@ main (int argc, char **argv)
                    g_strerror (errno));
     }
   g_printerr ("infinityd: %s\n", error->message);
-  return EXIT_FAILURE;
+  return g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
+                 || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
+             ? EXIT_HOPELESS
+             : EXIT_FAILURE;
 }

@@ -42,35 +42,64 @@ open_host (InfClient **ret_client, GError **error)
   return *ret_client ? inf_client_get_host (*ret_client, error) : NULL;
 }
 
-static int
-set_hosting (gboolean hosting, const char *message, GError **error)
+static gboolean
+set_hosting (gboolean hosting, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   g_auto (GVariantDict) policy = G_VARIANT_DICT_INIT (NULL);
   InfDBusHost1 *host = open_host (&client, error);
 
   if (!host)
-    return INF_EXIT_FAILURE;
+    return FALSE;
   g_variant_dict_insert (&policy, "hosting", "b", hosting);
-  if (!inf_dbus_host1_call_set_policy_sync (host, g_variant_dict_end (&policy), NULL, error))
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("%s", message);
-  return INF_EXIT_SUCCESS;
+  return inf_dbus_host1_call_set_policy_sync (host, g_variant_dict_end (&policy), NULL, error);
+}
+
+/* "paused (in-use)", and until when */
+static char *
+format_state (GVariant *row)
+{
+  const char *state = "", *reason = "";
+  gint64 until_unix_us = 0;
+  g_autofree char *until = NULL;
+
+  g_variant_lookup (row, "state", "&s", &state);
+  g_variant_lookup (row, "reason", "&s", &reason);
+  g_variant_lookup (row, "until-unix", "x", &until_unix_us);
+  until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
+  return g_strdup_printf ("%s%s%s%s%s%s", state, *reason ? " (" : "", reason, *reason ? ")" : "",
+                          until ? " until " : "", until ? until : "");
 }
 
 static int
 run_start (char **arguments, GError **error)
 {
-  return set_hosting (TRUE, "This machine takes jobs now.", error);
+  g_autoptr (InfClient) client = NULL;
+  /* anew, for the state that came of it */
+  InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
+  GVariant *state = host ? inf_dbus_host1_get_state (host) : NULL;
+  const char *reason = "";
+
+  if (!host)
+    return INF_EXIT_FAILURE;
+  if (state && g_variant_lookup (state, "reason", "&s", &reason) && *reason)
+    {
+      g_autofree char *text = format_state (state);
+      inf_terminal_message ("This machine will take jobs, but not now: %s.", text);
+    }
+  else
+    inf_terminal_message ("This machine takes jobs now.");
+  return INF_EXIT_SUCCESS;
 }
 
 static int
 run_stop (char **arguments, GError **error)
 {
-  return set_hosting (FALSE,
-                      "This machine takes no more jobs. “infinity host leases” shows what still "
-                      "runs here.",
-                      error);
+  if (!set_hosting (FALSE, error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("This machine takes no more jobs. “infinity host leases” shows what still "
+                        "runs here.");
+  return INF_EXIT_SUCCESS;
 }
 
 static gboolean
@@ -393,22 +422,6 @@ static char *
 format_internet_volume (GVariant *row)
 {
   return *get_text (row, "internet") ? format_limit (row, "internet-volume") : g_strdup ("");
-}
-
-/* "paused (in-use)", and until when */
-static char *
-format_state (GVariant *row)
-{
-  const char *state = "", *reason = "";
-  gint64 until_unix_us = 0;
-  g_autofree char *until = NULL;
-
-  g_variant_lookup (row, "state", "&s", &state);
-  g_variant_lookup (row, "reason", "&s", &reason);
-  g_variant_lookup (row, "until-unix", "x", &until_unix_us);
-  until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
-  return g_strdup_printf ("%s%s%s%s%s%s", state, *reason ? " (" : "", reason, *reason ? ")" : "",
-                          until ? " until " : "", until ? until : "");
 }
 
 static const InfColumn policy_columns[] = {

@@ -76,7 +76,8 @@ take_lock (const char *socket_path, GError **error)
     }
   if (flock (fd, LOCK_EX | LOCK_NB) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "infinityd is already running at %s",
+      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
+                   "infinityd is already running at %s; “infinity daemon stop” ends that one",
                    socket_path);
       close (fd);
       return -1;

@@ -7,24 +7,37 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The claim is a socket whose name only one process can hold. It ends with that process, and the
+/* A claim is a socket whose name only one process can hold. It ends with that process, and the
  * kernel tells anyone who connects who holds it. Each machine of a lab has its own network, and so
- * its own claim. */
+ * its own claims. */
 
-static const char name[] = "\0infinity-lends-this-machine";
+#define USERS_NAME "infinity-lends-this-machine"
+#define SYSTEMS_NAME "infinity-service-lends-this-machine"
+#define NOBODY ((uid_t)-1)
 
 struct _InfMachineClaim
 {
+  gboolean is_systems;
+  InfMachineClaimFunc asked;
+  gpointer user_data;
   int fd; /* -1 while this node has none */
   guint source;
 };
 
+/**
+ * inf_machine_claim_new:
+ * @is_systems: whether this is the system's node, to which those of users give way
+ * @asked: (nullable): called when another node wants the machine; the claim may be lost then
+ * @user_data: for @asked
+ *
+ * Returns: (transfer full): a claim that is not held yet
+ */
 InfMachineClaim *
-inf_machine_claim_new (void)
+inf_machine_claim_new (gboolean is_systems, InfMachineClaimFunc asked, gpointer user_data)
 {
-  InfMachineClaim *claim = g_new0 (InfMachineClaim, 1);
+  InfMachineClaim *claim = g_new (InfMachineClaim, 1);
 
-  claim->fd = -1;
+  *claim = (InfMachineClaim){ is_systems, asked, user_data, .fd = -1 };
   return claim;
 }
 
@@ -43,51 +56,81 @@ inf_machine_claim_free (InfMachineClaim *claim)
 static gboolean
 on_asked (int fd, GIOCondition condition, gpointer user_data)
 {
+  InfMachineClaim *claim = user_data;
   int asker = accept4 (fd, NULL, NULL, SOCK_CLOEXEC);
 
   if (asker >= 0)
     close (asker);
+  if (claim->asked)
+    claim->asked (claim->user_data);
   return G_SOURCE_CONTINUE;
 }
 
-/* Returns: whether the node that has the name is this user's, too */
-static gboolean
-is_held_by_this_user (int fd, const struct sockaddr_un *address, socklen_t length)
+/* Returns: the length of the abstract address */
+static socklen_t
+make_address (const char *name, struct sockaddr_un *ret_address)
 {
-  struct ucred holder = { .uid = (uid_t)-1 };
-  socklen_t size = sizeof holder;
+  *ret_address = (struct sockaddr_un){ .sun_family = AF_UNIX };
+  memcpy (ret_address->sun_path + 1, name, strlen (name));
+  return (socklen_t)(offsetof (struct sockaddr_un, sun_path) + 1 + strlen (name));
+}
 
-  return connect (fd, (const struct sockaddr *)address, length) == 0
-         && getsockopt (fd, SOL_SOCKET, SO_PEERCRED, &holder, &size) == 0
-         && holder.uid == getuid ();
+/* Returns: whose process has @name, or NOBODY */
+static uid_t
+ask_holder (const char *name)
+{
+  struct sockaddr_un address;
+  socklen_t length = make_address (name, &address);
+  struct ucred holder = { .uid = NOBODY };
+  socklen_t size = sizeof holder;
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+  if (fd < 0)
+    return NOBODY;
+  if (connect (fd, (const struct sockaddr *)&address, length) == 0)
+    getsockopt (fd, SOL_SOCKET, SO_PEERCRED, &holder, &size);
+  close (fd);
+  return holder.uid;
+}
+
+/* Returns: whether @name was free */
+static gboolean
+take (InfMachineClaim *claim, const char *name)
+{
+  struct sockaddr_un address;
+  socklen_t length = make_address (name, &address);
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+  if (fd < 0)
+    return TRUE;
+  if (bind (fd, (const struct sockaddr *)&address, length) != 0 || listen (fd, SOMAXCONN) != 0)
+    {
+      close (fd);
+      return FALSE;
+    }
+  claim->fd = fd;
+  claim->source = g_unix_fd_add (fd, G_IO_IN, on_asked, claim);
+  return TRUE;
 }
 
 /**
  * inf_machine_claim_hold:
  * @claim: a claim
  *
- * Returns: whether no other user's node lends this machine; from then on, none does as long as
- *   there is @claim
+ * Returns: whether this node may lend the machine: the system's always, a user's while neither the
+ *   system's wants to nor another user's was first
  */
 gboolean
 inf_machine_claim_hold (InfMachineClaim *claim)
 {
-  struct sockaddr_un address = { .sun_family = AF_UNIX };
-  socklen_t length = offsetof (struct sockaddr_un, sun_path) + sizeof name - 1;
-
-  if (claim->fd >= 0)
-    return TRUE;
-  memcpy (address.sun_path, name, sizeof name - 1);
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0)
-    return TRUE;
-  if (bind (fd, (const struct sockaddr *)&address, length) == 0 && listen (fd, SOMAXCONN) == 0)
+  if (claim->is_systems)
     {
-      claim->fd = fd;
-      claim->source = g_unix_fd_add (fd, G_IO_IN, on_asked, claim);
+      /* A user's node that is asked looks again, and gives way. */
+      if (claim->fd < 0 && take (claim, SYSTEMS_NAME))
+        ask_holder (USERS_NAME);
       return TRUE;
     }
-  gboolean is_own = is_held_by_this_user (fd, &address, length);
-  close (fd);
-  return is_own;
+  if (ask_holder (SYSTEMS_NAME) != NOBODY)
+    return FALSE;
+  return claim->fd >= 0 || take (claim, USERS_NAME) || ask_holder (USERS_NAME) == getuid ();
 }

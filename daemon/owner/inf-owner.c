@@ -1,5 +1,6 @@
 #include "daemon/owner/inf-owner.h"
 
+#include "common/inf-paths.h"
 #include "daemon/owner/inf-machine-claim.h"
 #include "daemon/owner/inf-sensors.h"
 
@@ -128,8 +129,10 @@ inf_owner_free (InfOwner *owner)
 }
 
 static void
-judge_anew (InfOwner *self)
+judge_anew (gpointer user_data)
 {
+  InfOwner *self = user_data;
+
   judge (self);
   if (needs_timer (self) && self->timer == 0)
     self->timer = g_timeout_add_seconds (INTERVAL_S, on_timer, self);
@@ -163,7 +166,7 @@ inf_owner_set_lends (InfOwner *owner, gboolean lends)
   if (lends == (owner->claim != NULL))
     return;
   if (lends)
-    owner->claim = inf_machine_claim_new ();
+    owner->claim = inf_machine_claim_new (inf_paths_is_systems_node (), judge_anew, owner);
   else
     g_clear_pointer (&owner->claim, inf_machine_claim_free);
   judge_anew (owner);

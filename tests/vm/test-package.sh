@@ -36,17 +36,39 @@ adds_up() {
   infinity grid create lab && infinity run taskadd numbers >&2 && grep -qx 500500 .local/state/infinity/results/*/sum.txt
 }
 
-joins_by_files() {
+# gives_up SYSTEMCTL…: whether that unit has failed, and is not about to be started again.
+gives_up() { wait_for 60 says '^failed$' "$@"; }
+
+yields_to_a_running_node() {
+  systemctl --user start infinityd
+  gives_up systemctl --user is-active infinityd && wait_for 60 says 'infinity daemon stop' journalctl --user --unit infinityd
+}
+
+names_mistakes() {
   infinity grid invite --uses 30 --days 7 | sudo sh -c 'mkdir /etc/infinity && umask 077 && cat >/etc/infinity/token'
+  printf '[join]\ninvite=/etc/infinity/token\nnmae=x\n[host]\nslots=many\n' | sudo tee /etc/infinity/defaults.ini >&2
+  sudo systemctl start infinity
+  gives_up systemctl is-active infinity && wait_for 60 says 'defaults.ini.*nmae is unknown.*slots is not a number' journalctl --unit infinity
+}
+
+joins_by_files() {
   printf '[join]\ninvite=/etc/infinity/token\nname=room-%%h\n[host]\nslots=3\n' | sudo tee /etc/infinity/defaults.ini >&2
   # What a boot starts, so that the unit has to be enabled.
   sudo systemctl start multi-user.target && wait_for 120 says 'room-vm .*/3 ' infinity peers &&
     wait_for 60 sudo test ! -e /etc/infinity/token -a ! -e /var/lib/infinity/invite && says '"balance" *: *0' system_node status --json
 }
 
-lends_once() { says lent-by-another system_node status && says 'Port 7848 is in use' system_node status; }
+lends_once() {
+  wait_for 60 says lent-by-another infinity status && says 'not now.*lent-by-another' infinity host start &&
+    says 'Takes jobs:? +yes' system_node status && says 'Port 7848 is in use' system_node status
+}
 
-takes_over() { infinity daemon stop && wait_for 120 says 'Takes jobs:? +yes' system_node status; }
+binds_users() { system_node host pause && says lent-by-another infinity host start && system_node host resume; }
+
+takes_over() {
+  sudo systemctl stop infinity && wait_for 120 says 'Takes jobs:? +yes' infinity status &&
+    says 'systemctl start infinity' system_node peers && sudo systemctl start infinity
+}
 
 count_old_nodes() { pgrep --exact infinityd | xargs -I @ sudo readlink /proc/@/exe | grep -c deleted; }
 
@@ -73,12 +95,15 @@ purges() {
     ! sudo find /etc /usr /var/lib -xdev -iname '*infinity*' | grep . >&2
 }
 
-echo 1..8
+echo 1..11
 check "it installs, and starts nothing" installs
 check "a newcomer founds a grid and gets a sum" adds_up
+check "the user's unit says why it can't start beside that node, once" yields_to_a_running_node
+check "so does the system's of mistakes in defaults.ini" names_mistakes
 check "the machine joins by files, with their name and rules and without a grant" joins_by_files
-check "a second node does not lend the machine again, and says so" lends_once
-check "it lends the machine when the first has gone" takes_over
+check "the user's node gives way to the system's, and says so" lends_once
+check "it does so too while that one pauses" binds_users
+check "it lends the machine when that one is stopped, which no command undoes" takes_over
 check "a job outlives an upgrade" upgrades_during_a_job
 check "both nodes then restart as the new version" restarts_as_new
 check "a purge ends the nodes, and leaves only what is in homes" purges

@@ -18,7 +18,7 @@ start_another (void)
   pid_t pid = fork ();
   if (pid == 0)
     {
-      g_autoptr (InfMachineClaim) claim = inf_machine_claim_new ();
+      g_autoptr (InfMachineClaim) claim = inf_machine_claim_new (FALSE, NULL, NULL);
       if (setuid (ANOTHER_UID) != 0 || !inf_machine_claim_hold (claim)
           || write (fds[1], "", 1) != 1)
         _exit (1);
@@ -34,7 +34,7 @@ start_another (void)
 static void
 test_one_user_at_a_time (void)
 {
-  g_autoptr (InfMachineClaim) claim = inf_machine_claim_new ();
+  g_autoptr (InfMachineClaim) claim = inf_machine_claim_new (FALSE, NULL, NULL);
 
   /* with names of its own, as nodes of other tests may be here */
   if (getuid () != 0 || unshare (CLONE_NEWNET) != 0)
@@ -52,8 +52,8 @@ test_one_user_at_a_time (void)
 static void
 test_nodes_of_one_user_do_not_mind (void)
 {
-  g_autoptr (InfMachineClaim) claim = inf_machine_claim_new ();
-  g_autoptr (InfMachineClaim) second = inf_machine_claim_new ();
+  g_autoptr (InfMachineClaim) claim = inf_machine_claim_new (FALSE, NULL, NULL);
+  g_autoptr (InfMachineClaim) second = inf_machine_claim_new (FALSE, NULL, NULL);
 
   g_assert_true (inf_machine_claim_hold (claim));
   g_assert_true (inf_machine_claim_hold (second));
