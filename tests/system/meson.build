@@ -124,8 +124,8 @@ test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow']
 test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
 
-# forty jobs, the other faults in every state, a cut of half a minute, a host that waits for its client, a room at 1 Mbit/s
-foreach name : ['chat-faults', 'crowded', 'every-state', 'outage', 'owner']
+# forty jobs, the other faults in every state, a cut of half a minute, a host that waits for its client, a guest that reads nothing, a room at 1 Mbit/s
+foreach name : ['chat', 'chat-faults', 'crowded', 'every-state', 'outage', 'owner']
   test('grid-' + name + '-slow', system_programs['inf-' + name], args: ['-m', 'slow'], suite: 'slow',
     protocol: 'tap', env: test_env, timeout: 600, depends: system_depends, is_parallel: name != 'crowded')
 endforeach

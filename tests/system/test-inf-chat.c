@@ -8,6 +8,7 @@
 
 #define PORT "7848"
 #define LARGEST_TEXT 65536
+#define MIB (1024 * 1024)
 
 static void
 test_what_one_says_reaches_all (void)
@@ -206,7 +207,7 @@ test_who_misbehaves_holds_up_nobody (void)
   grid_must (grid, "ash", "daemon", "stop", NULL);
   inf_lab_process_free (misbehave (grid, "impostor", "somebody else has signed"));
 
-  /* one who reads nothing, while much is said */
+  /* one who reads nothing, while more is said than its socket holds */
   g_autoptr (InfLabProcess) deaf = misbehave (grid, "deaf", "in");
   for (guint i = 0; i < 4; i++)
     {
@@ -229,9 +230,51 @@ test_who_misbehaves_holds_up_nobody (void)
   grid_talker_await (oak, "said", "text", "quiet again");
 }
 
+/* What waits for it has a bound, which seven members at their full pace take half a minute to
+ * reach. */
+static void
+test_who_stops_reading_is_cut_off (void)
+{
+  g_autoptr (Grid) grid = grid_start (8);
+  g_autofree char *large = g_strnfill (LARGEST_TEXT, 'x');
+  g_autoptr (GPtrArray) talkers = g_ptr_array_new_with_free_func ((GDestroyNotify)grid_talker_free);
+  gsize said_bytes = 0;
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  for (guint i = 1; i <= 8; i++)
+    if (!g_str_equal (grid_host (grid, i), "ash"))
+      g_ptr_array_add (talkers, grid_talker_enter (grid, grid_host (grid, i)));
+  GridTalker *oak = talkers->pdata[0], *elm = talkers->pdata[1];
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  g_autoptr (InfLabProcess) deaf = misbehave (grid, "deaf", "in");
+  grid_talker_await (oak, "here", "name", "ash");
+
+  while (!grid_talker_find (oak, "gone", "name", "ash"))
+    {
+      g_autofree char *mark = g_strdup_printf ("after %" G_GSIZE_FORMAT, said_bytes);
+
+      g_assert_cmpuint (said_bytes, <, 8 * MIB);
+      for (guint i = 0; i < talkers->len; i++, said_bytes += LARGEST_TEXT)
+        grid_talker_say (talkers->pdata[i], large);
+      grid_talker_say (oak, mark);
+      grid_talker_await (elm, "said", "text", mark);
+    }
+  g_assert_cmpuint (said_bytes, >, 4 * MIB);
+  for (guint i = 0; i < talkers->len; i++)
+    {
+      g_assert_cmpuint (grid_talker_find (talkers->pdata[i], "lost", NULL, NULL), ==, 0);
+      g_assert_cmpuint (grid_talker_find (talkers->pdata[i], "refused", NULL, NULL), ==, 0);
+    }
+}
+
 static void
 add_tests (void)
 {
+  if (g_test_slow ())
+    {
+      g_test_add_func ("/grid/chat/stops-reading", test_who_stops_reading_is_cut_off);
+      return;
+    }
   g_test_add_func ("/grid/chat/reaches-all", test_what_one_says_reaches_all);
   g_test_add_func ("/grid/chat/one-to-one", test_two_talk_by_an_mpi_program_of_their_own);
   g_test_add_func ("/grid/chat/removed", test_who_is_removed_stays_out);

@@ -330,7 +330,8 @@ inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
  * @pump: a pump
  * @is_error: which input
  *
- * Nothing more is read of it.
+ * Nothing more is read of it. Who writes on gets EPIPE, and does not wait for room that never
+ * comes.
  */
 void
 inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error)
@@ -339,6 +340,8 @@ inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error)
 
   if (is_error || !is_shared (pump))
     close_descriptor (from);
+  else
+    shutdown (from->fd, SHUT_RD);
   from->is_ready = FALSE;
 }
 

@@ -567,6 +567,39 @@ test_owner_closes (void)
   run_owner_closes (client, client, TRUE);
 }
 
+/* The serving end says more than a socket holds and goes; the other writes on without reading. */
+static void
+test_who_writes_to_a_closed_end_is_told (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_auto (Service) service = { 0 };
+  const struct timeval patience = { .tv_sec = TIMEOUT_MS / 1000 };
+  int fds[2];
+
+  inf_links_add_service (server->links, "net", serve, &service, NULL);
+  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  g_autoptr (InfLinkChannel) channel = connect_pair (client, server, &service, fds);
+  Stream written = { fds[1], MIB * 3 / 4, 1 };
+  gsize n_read = 0;
+  write_stream (&written);
+  while (inf_link_channel_get_received_bytes (channel) < written.size_bytes)
+    g_bytes_unref (call (client, server, "echo", "", TIMEOUT_MS, NULL));
+  close (fds[1]);
+
+  setsockopt (fds[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  while (send (fds[0], "more", 4, MSG_NOSIGNAL) > 0)
+    ;
+  g_assert_cmpint (errno, ==, EPIPE);
+
+  /* Its last words are not lost over that. */
+  guint8 block[65536];
+  for (gssize n; (n = read (fds[0], block, sizeof block)) > 0;)
+    n_read += n;
+  g_assert_cmpuint (n_read, ==, written.size_bytes);
+  close (fds[0]);
+}
+
 /* A channel whose opening end gets its descriptors after the service has accepted. */
 static InfLinkChannel *
 open_bare (Node *client, Node *server, Service *service, int *ret_serving)
@@ -741,6 +774,8 @@ main (int argc, char **argv)
                    test_unreachable_closes_descriptors);
   g_test_add_func ("/links/channel/cancelled-opening", test_cancelled_opening);
   g_test_add_func ("/links/channel/owner-closes", test_owner_closes);
+  g_test_add_func ("/links/channel/who-writes-to-a-closed-end-is-told",
+                   test_who_writes_to_a_closed_end_is_told);
   g_test_add_func ("/links/channel/opening-end-gets-descriptors-later",
                    test_opening_end_gets_descriptors_later);
   g_test_add_func ("/links/channel/channels-end-with-their-link",
