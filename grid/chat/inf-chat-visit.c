@@ -2,6 +2,7 @@
 
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-answer.h"
+#include "grid/chat/inf-chat-outbox.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-people.h"
 #include "grid/chat/inf-chat-wire.h"
@@ -42,9 +43,6 @@
 #define REACHED_DELAY_MS 30
 #define MAX_WAITING 64
 #define MAX_CLOCK_LEAD_US (30 * G_TIME_SPAN_DAY)
-/* Own messages that another server may not have, as it was in another half of a network, or had
- * them not yet when the former died */
-#define MAX_KEPT 16
 /* More than a room sends to who comes */
 #define MAX_SEEN (2 * INF_CHAT_RECENT_ENTRIES)
 
@@ -61,13 +59,6 @@ typedef struct
   gboolean resumes; /* where another line to the same server ends */
   gboolean is_in;
 } Line;
-
-/* Something that this visit has said */
-typedef struct
-{
-  InfChatMessage *message;
-  gint64 taken_unix_us; /* when a room took it; 0: none has yet */
-} Said;
 
 /* What was shown is known by its author, as a room's numbers may begin anew with another server. */
 typedef struct
@@ -106,9 +97,8 @@ struct _InfChatVisit
   guint n_pairs;     /* that were started with this server */
   guint pair_timer;
 
-  GQueue said;        /* of Said: what no room has taken yet, and the latest of the others */
-  guint n_waiting;    /* of these, for a room to take them */
-  guint64 last_said;  /* the number of the last one */
+  InfChatOutbox *outbox;
+  guint64 last_said;  /* the number of the last own message */
   guint64 last_entry; /* the room's last */
   guint reached_timer;
 };
@@ -285,13 +275,6 @@ inf_chat_visit_dispose (GObject *object)
 }
 
 static void
-said_free (gpointer data)
-{
-  inf_chat_message_free (((Said *)data)->message);
-  g_free (data);
-}
-
-static void
 inf_chat_visit_finalize (GObject *object)
 {
   InfChatVisit *self = INF_CHAT_VISIT (object);
@@ -301,7 +284,7 @@ inf_chat_visit_finalize (GObject *object)
   inf_chat_people_free (self->people);
   g_hash_table_unref (self->known);
   g_array_unref (self->seen);
-  g_queue_clear_full (&self->said, said_free);
+  inf_chat_outbox_free (self->outbox);
   G_OBJECT_CLASS (inf_chat_visit_parent_class)->finalize (object);
 }
 
@@ -321,6 +304,7 @@ inf_chat_visit_init (InfChatVisit *self)
 {
   randombytes_buf (&self->number, sizeof self->number);
   self->people = inf_chat_people_new ();
+  self->outbox = inf_chat_outbox_new ();
   self->known = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
                                        (GDestroyNotify)inf_certificate_unref);
   self->seen = g_array_new (FALSE, TRUE, sizeof (Seen));
@@ -458,12 +442,10 @@ come_in (Line *line, GVariant *body)
     show_member (self, members->pdata[i]);
   if (!self->absence_timer)
     self->absence_timer = g_timeout_add (ABSENCE_MS, on_absence_over, self);
-  for (GList *link = self->said.head; link; link = link->next)
-    {
-      const Said *said = link->data;
-      if (!said->taken_unix_us || (is_other_server && said->taken_unix_us > line->history_unix_us))
-        send_message (line, said->message);
-    }
+  g_autoptr (GPtrArray) again
+      = inf_chat_outbox_list (self->outbox, is_other_server ? line->history_unix_us : G_MAXINT64);
+  for (guint i = 0; i < again->len; i++)
+    send_message (line, again->pdata[i]);
 }
 
 /* What is said */
@@ -481,31 +463,6 @@ was_seen (InfChatVisit *self, const InfChatMessage *message)
   else
     g_array_index (self->seen, Seen, self->next_seen++ % MAX_SEEN) = seen;
   return FALSE;
-}
-
-static GList *
-find_said (InfChatVisit *self, guint64 number)
-{
-  GList *link = self->said.head;
-
-  while (link && ((Said *)link->data)->message->number != number)
-    link = link->next;
-  return link;
-}
-
-static void
-note_taken (InfChatVisit *self, const InfChatEntry *entry)
-{
-  GList *link = find_said (self, entry->message->number);
-  const Said *oldest = g_queue_peek_head (&self->said);
-
-  if (!link)
-    return; /* another visit's */
-  Said *said = link->data;
-  self->n_waiting -= !said->taken_unix_us; /* another server may have taken it before */
-  said->taken_unix_us = entry->time_unix_us;
-  if (self->said.length > MAX_KEPT && oldest->taken_unix_us)
-    said_free (g_queue_pop_head (&self->said));
 }
 
 static gboolean
@@ -561,7 +518,7 @@ take_entry (Line *line, GBytes *frame, GError **error)
   if (!inf_chat_entry_verify (entry, self->charter, get_grid (self), self->known, error))
     return FALSE;
   if (inf_peer_id_equal (&entry->message->author_id, own_id (self)))
-    note_taken (self, entry);
+    inf_chat_outbox_note_taken (self->outbox, entry->message->number, entry->time_unix_us);
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
   describe_entry (&event, entry, own_id (self));
   if (entry->message->verb != INF_CHAT_SAID)
@@ -639,14 +596,9 @@ take_refusal (InfChatVisit *self, GVariant *body)
   const char *why;
 
   g_variant_get (body, "(t&s)", &number, &why);
-  GList *link = find_said (self, number);
-  if (!link)
-    return;
-  Said *said = link->data;
-  self->n_waiting -= !said->taken_unix_us;
-  g_queue_delete_link (&self->said, link);
-  emit_refusal (self, said->message, why);
-  said_free (said);
+  g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, number);
+  if (message)
+    emit_refusal (self, message, why);
 }
 
 /* Lines come and go */
@@ -681,7 +633,8 @@ watch_line (InfChatVisit *self)
           && g_get_monotonic_time () - self->line->began_us > ENTERING_US))
     return;
   g_clear_handle_id (&self->timer, g_source_remove);
-  if (!self->line->is_in || (self->line->way == INF_CHAT_BY_MPI && self->n_waiting > 0))
+  if (!self->line->is_in
+      || (self->line->way == INF_CHAT_BY_MPI && inf_chat_outbox_count_waiting (self->outbox) > 0))
     self->timer = g_timeout_add (SILENCE_MS, on_silence, self);
 }
 
@@ -1137,7 +1090,7 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "you are in no room");
       return FALSE;
     }
-  if (visit->n_waiting >= MAX_WAITING)
+  if (inf_chat_outbox_count_waiting (visit->outbox) >= MAX_WAITING)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
                            "the room has not taken what was said before; wait a moment");
@@ -1157,10 +1110,7 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
       send_privately (visit, message, whom);
       return TRUE;
     }
-  Said *said = g_new0 (Said, 1);
-  said->message = message;
-  g_queue_push_tail (&visit->said, said);
-  visit->n_waiting++;
+  inf_chat_outbox_add (visit->outbox, message);
   if (visit->line && visit->line->is_in)
     send_message (visit->line, message);
   if (!visit->timer)
