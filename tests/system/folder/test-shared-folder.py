@@ -13,6 +13,7 @@ import signal
 import struct
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -281,8 +282,12 @@ def frozen_server_stalls_no_sandbox(trial):
 def frozen_server_stalls_no_node(trial):
     stall_a_rank(trial)
     lease, = (each for each in json.loads(trial.infinity("host", "leases", "--json", host="ash")) if each["state"] == "running")
+    trial.infinity("host", "set", "--grace", "5s", host="ash")  # which the rank's child uses up
+    grace_over = time.monotonic() + 5
     trial.infinity("host", "stop-lease", lease["id"], host="ash")
     trial.await_no_sandbox("ash")
+    assert time.monotonic() - grace_over < 1
+    trial.infinity("host", "set", "--grace", "30s", host="ash")
     assert "ash" in trial.fail("job", "wait", trial.job)
 
 
