@@ -10,7 +10,8 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define MAX_LINE_BYTES 65536
+/* More than a message may have: what is pasted beyond that is refused, and not sent in part. */
+#define MAX_LINE_BYTES (65536 + 1024)
 #define READ_SIZE_BYTES 4096
 #define DEFAULT_WIDTH 80
 /* Of a line that is cleared, and of text that the terminal marks as pasted (ECMA-48, xterm) */

@@ -61,6 +61,8 @@ print (Talk *talk, const char *text)
 
   if (talk->screen)
     inf_chat_screen_print (talk->screen, text);
+  else if (talk->is_json) /* standard output has events alone */
+    fputs (line, stderr);
   else
     {
       inf_terminal_print (line);
@@ -385,12 +387,17 @@ obey (Talk *talk, const char *line)
 static void
 enter_line (Talk *talk, const char *line)
 {
-  if (line[0] != '/')
-    say (talk, "said", "", line);
-  else if (line[1] == '/')
+  gboolean is_path = line[0] == '/' && line[1 + strcspn (line + 1, "/ ")] == '/';
+
+  if (g_str_has_prefix (line, "//"))
     say (talk, "said", "", line + 1);
+  else if (line[0] != '/' || is_path)
+    say (talk, "said", "", line);
   else if (!obey (talk, line))
-    complain (talk, "no such order; “/help” lists them, “//” begins a message with “/”");
+    {
+      complain (talk, "no such order; “/help” lists them, “//” begins a message with “/”");
+      talk->status = INF_EXIT_FAILURE;
+    }
 }
 
 static void

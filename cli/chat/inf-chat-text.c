@@ -31,6 +31,24 @@ time_text (GVariant *event, gint64 now_unix_us)
                                                                              : "%Y-%m-%d %H:%M");
 }
 
+/* Persian, Indic scripts and emoji are written with the two joiners, which harm no terminal. */
+static void
+append_safe (GString *out, const char *text)
+{
+  while (*text)
+    {
+      const char *end = text;
+
+      while (*end && strncmp (end, "\u200c", 3) != 0 && strncmp (end, "\u200d", 3) != 0)
+        end++;
+      g_autofree char *part = g_strndup (text, (gsize)(end - text));
+      g_autofree char *safe = inf_text_make_safe (part);
+      text = *end ? g_utf8_next_char (end) : end;
+      g_string_append (out, safe);
+      g_string_append_len (out, end, text - end);
+    }
+}
+
 /* A text of several lines stands under its first. */
 static char *
 text_below (const char *head, const char *text)
@@ -43,8 +61,8 @@ text_below (const char *head, const char *text)
     {
       g_auto (GStrv) parts = g_strsplit (lines[i], "\t", -1);
       g_autofree char *spaced = g_strjoinv ("    ", parts);
-      g_autofree char *safe = inf_text_make_safe (spaced);
-      g_string_append_printf (out, i ? "\n    %s" : " %s", safe);
+      g_string_append (out, i ? "\n    " : " ");
+      append_safe (out, spaced);
     }
   return g_string_free (out, FALSE);
 }

@@ -6,6 +6,8 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
+#include <string.h>
+
 #define DEFAULT_ROOM "lobby"
 #define FOUND_LIMIT 200
 
@@ -88,7 +90,10 @@ run_serve (char **arguments, GError **error)
 
   if (!chat || !inf_dbus_chat1_call_open_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("“%s” is open; “infinity chat %s” enters it from every node.", room, room);
+  gboolean is_command = g_str_equal (room, "serve") || g_str_equal (room, "close");
+  g_autofree char *word = strpbrk (room, " '\"") ? g_shell_quote (room) : g_strdup (room);
+  inf_terminal_message ("“%s” is open; “infinity chat %s%s” enters it from every node.", room,
+                        is_command ? "-- " : "", word);
   return INF_EXIT_SUCCESS;
 }
 
@@ -108,7 +113,8 @@ run_close (char **arguments, GError **error)
 static const GOptionEntry chat_options[] = {
   { "list", 'l', 0, G_OPTION_ARG_NONE, &lists, "List rooms, who is in them and how they connect",
     NULL },
-  { "search", 0, 0, G_OPTION_ARG_STRING, &searched, "Print what was said there before", "TEXT" },
+  { "search", 0, 0, G_OPTION_ARG_STRING, &searched,
+    "Print what was said there before; without ROOM, where this node was last", "TEXT" },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
@@ -119,7 +125,8 @@ const InfCommand inf_commands_chat[] = {
     .summary = "Write to other members of the grid, in a room that one of them has opened",
     .details
     = "Without ROOM it is “lobby” or, where there is none, the oldest. “/help” lists what can be "
-      "done there.\nIn a pipe each line is a message; with --json each event is a line.",
+      "done there.\nIn a pipe each line is a message, or such an order where it begins with "
+      "“/”;\nwith --json each event is a line.",
     .options = chat_options,
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,

@@ -31,6 +31,8 @@ print_overview (const char *group)
                            "others'.\n\n");
   g_string_append (text, "Commands:\n");
   append_list (text, group);
+  if (group && inf_command_find ((char *[]){ (char *)group, NULL }, &(guint){ 0 }))
+    g_string_append_printf (text, "\n“infinity %s --help” explains the first of them.", group);
   g_string_append (text, "\n“infinity help COMMAND” explains one of them.\n");
   inf_terminal_print (text->str);
 }

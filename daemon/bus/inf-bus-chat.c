@@ -296,11 +296,11 @@ handle_search (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const 
   if (!chat)
     return TRUE;
   InfChatStore *store = inf_chat_get_store (chat);
-  const char *name = *room ? room : INF_CHAT_DEFAULT_ROOM;
-  InfChatCharter *charter = inf_chat_store_find_room (store, name);
+  InfChatCharter *charter = inf_chat_store_find_room (store, *room ? room : NULL);
   if (!charter)
-    g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
-                                           "this node was in no room “%s”", name);
+    g_dbus_method_invocation_return_error (
+        invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
+        *room ? "this node was in no room “%s”" : "this node was in no room yet%s", room);
   else
     inf_chat_store_search_async (store, charter, text, before_unix_us ? before_unix_us : G_MAXINT64,
                                  limit, on_search_done, call_new (skeleton, invocation, chat));

@@ -23,6 +23,11 @@
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
+/* A message that is refused with these words is sent again, for longer than the largest has to
+ * wait. */
+#define TOO_FAST "you are too fast; wait a moment"
+#define AGAIN_MS 200
+#define MAX_TRIES 50
 
 /* What the MPI program of a conversation names in place of a room */
 static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
@@ -53,6 +58,8 @@ typedef struct
   InfChatPair *pair;   /* only where this node has started it */
   InfChatWire *wire;   /* NULL: by link */
   guint answer_timer;  /* runs while a message is on the wire */
+  guint again_timer;   /* runs while the first waits for the peer's pace */
+  guint n_tries;       /* of the first */
   guint idle_timer;
 } Conversation;
 
@@ -64,13 +71,27 @@ own_id (InfChatDirect *direct)
   return inf_keypair_get_peer_id (direct->context->keypair);
 }
 
+static void
+send_again (gpointer conversation)
+{
+  Conversation *self = conversation;
+
+  self->again_timer = 0;
+  send_first (self);
+}
+
 /* @error: (nullable): why the peer has not taken it */
 static void
 return_first (Conversation *self, InfChatWay way, const GError *error)
 {
-  g_autoptr (GTask) task = g_queue_pop_head (&self->waiting);
-
   g_clear_handle_id (&self->answer_timer, g_source_remove);
+  if (error && g_str_has_suffix (error->message, TOO_FAST) && ++self->n_tries < MAX_TRIES)
+    {
+      self->again_timer = g_timeout_add_once (AGAIN_MS, send_again, self);
+      return;
+    }
+  g_autoptr (GTask) task = g_queue_pop_head (&self->waiting);
+  self->n_tries = 0;
   send_first (self);
   if (error)
     g_task_return_error (task, g_error_copy (error));
@@ -113,6 +134,7 @@ conversation_end (gpointer conversation)
       = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the conversation has ended");
 
   self->direct = NULL;
+  g_clear_handle_id (&self->again_timer, g_source_remove);
   g_clear_handle_id (&self->idle_timer, g_source_remove);
   fail_waiting (self, error);
   fall_back_to_link (self);
@@ -274,7 +296,7 @@ take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GErro
       return TRUE;
   if (!inf_chat_pace_take (&self->pace, strlen (message->text), g_get_real_time ()))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "you are too fast; wait a moment");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, TOO_FAST);
       return FALSE;
     }
   if (!inf_chat_message_verify (message, error))

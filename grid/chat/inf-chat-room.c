@@ -150,17 +150,39 @@ remember (InfChatRoom *room, InfChatEntry *entry)
     }
 }
 
+static GHashTable *
+get_orders (const InfChatRoom *room, InfChatVerb verb)
+{
+  return verb == INF_CHAT_MUTED || verb == INF_CHAT_UNMUTED ? room->mutings : room->removals;
+}
+
+/* By the founder's own count, as servers that missed each other's entries number them anew. */
+static gboolean
+is_latest_order (const InfChatRoom *room, const InfChatMessage *message)
+{
+  if (message->verb == INF_CHAT_SAID)
+    return FALSE;
+  const InfChatEntry *held
+      = g_hash_table_lookup (get_orders (room, message->verb), &message->subject);
+  return !held || held->message->number < message->number;
+}
+
 /* What the founder has ordered holds over restarts and on whatever node serves the room, as it is
  * read from the history. */
 static void
 obey (InfChatRoom *room, InfChatEntry *entry)
 {
-  InfChatVerb verb = entry->message->verb;
-  GHashTable *orders
-      = verb == INF_CHAT_MUTED || verb == INF_CHAT_UNMUTED ? room->mutings : room->removals;
+  if (is_latest_order (room, entry->message))
+    g_hash_table_replace (get_orders (room, entry->message->verb), &entry->message->subject,
+                          inf_chat_entry_ref (entry));
+}
 
-  if (verb != INF_CHAT_SAID)
-    g_hash_table_replace (orders, &entry->message->subject, inf_chat_entry_ref (entry));
+/* Returns: (transfer container) (element-type InfChatEntry): the founder's orders that hold */
+GList *
+inf_chat_room_list_orders (const InfChatRoom *room)
+{
+  return g_list_concat (g_hash_table_get_values (room->mutings),
+                        g_hash_table_get_values (room->removals));
 }
 
 static gboolean
@@ -190,8 +212,8 @@ inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *pee
  * inf_chat_room_new:
  * @charter: the room
  * @membership: who may enter
- * @history: (nullable) (element-type InfChatEntry): by number: verified entries of the room, all of
- *   its founder's orders and the latest of the others
+ * @history: (nullable) (element-type InfChatEntry): the earliest first: verified entries of the
+ * room, all of its founder's orders and the latest of the others
  *
  * Returns: (transfer full): the room with nobody in it
  */
@@ -492,14 +514,12 @@ tell_people (InfChatRoom *room, const Guest *newcomer)
 static void
 tell_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
-  const InfChatEntry *oldest = g_queue_peek_head (&room->recent);
-  g_autoptr (GList) orders = g_list_concat (g_hash_table_get_values (room->mutings),
-                                            g_hash_table_get_values (room->removals));
+  g_autoptr (GList) orders = inf_chat_room_list_orders (room);
 
   for (GList *link = orders; link; link = link->next)
     {
       InfChatEntry *order = link->data;
-      if (order->number > after && order->number < oldest->number)
+      if (order->number > after && !g_queue_find (&room->recent, order))
         add_action (room, newcomer->number, order->frame, NULL);
     }
   for (GList *link = room->recent.head; link; link = link->next)
@@ -620,6 +640,52 @@ send_away_all_of (InfChatRoom *room, const InfPeerId *peer)
     }
 }
 
+static void
+add_entry (InfChatRoom *room, InfChatEntry *entry)
+{
+  room->last_number = entry->number;
+  room->last_unix_us = entry->time_unix_us;
+  remember (room, entry);
+  send_to_all (room, NULL, entry->frame);
+  add_action (room, 0, NULL, entry);
+  obey (room, entry);
+  if (entry->message->verb == INF_CHAT_REMOVED && is_removed (room, &entry->message->subject))
+    send_away_all_of (room, &entry->message->subject);
+  tell_reached (room);
+}
+
+/* @message: (transfer full) */
+static InfChatEntry *
+make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author,
+            gint64 now_unix_us)
+{
+  return inf_chat_entry_new (room->last_number + 1, MAX (room->last_unix_us, now_unix_us), message,
+                             author);
+}
+
+/**
+ * inf_chat_room_take_order:
+ * @room: a room
+ * @order: from anyone: an entry of whichever server
+ * @now_unix_us: the time
+ *
+ * Returns: whether it is an order of the founder's that this server had missed; it is an entry here
+ * then
+ */
+gboolean
+inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_unix_us)
+{
+  if (!is_latest_order (room, order->message))
+    return FALSE;
+  g_autoptr (InfChatEntry) entry = make_entry (
+      room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_unix_us);
+  if (!inf_chat_entry_verify (entry, room->charter, inf_membership_get_grid (room->membership),
+                              NULL, NULL))
+    return FALSE;
+  add_entry (room, entry);
+  return TRUE;
+}
+
 /* Takes @said, whose turn it is. */
 static void
 publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_unix_us)
@@ -639,18 +705,11 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_unix_
       return;
     }
   guest->n_refusals = 0;
-  room->last_unix_us = MAX (room->last_unix_us, now_unix_us);
-  g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
-      ++room->last_number, room->last_unix_us, g_steal_pointer (&message), guest->certificate);
+  g_autoptr (InfChatEntry) entry
+      = make_entry (room, g_steal_pointer (&message), guest->certificate, now_unix_us);
   guest->last_said = guest->has = entry->number;
   guest->typed_unix_us = 0;
-  remember (room, entry);
-  send_to_all (room, NULL, entry->frame);
-  add_action (room, 0, NULL, entry);
-  obey (room, entry);
-  if (entry->message->verb == INF_CHAT_REMOVED)
-    send_away_all_of (room, &entry->message->subject);
-  tell_reached (room);
+  add_entry (room, entry);
 }
 
 /* The pace comes before the signature, which costs more than all the rest. */

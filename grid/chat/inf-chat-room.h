@@ -75,6 +75,8 @@ void inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *pee
                             const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_unix_us);
 void inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_unix_us);
 void inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_unix_us);
+gboolean inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order,
+                                   gint64 now_unix_us);
 void inf_chat_room_close (InfChatRoom *room, const GError *reason);
 
 gint64 inf_chat_room_get_deadline (const InfChatRoom *room);
@@ -83,6 +85,7 @@ gboolean inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action);
 
 gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);
 gboolean inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *peer);
+GList *inf_chat_room_list_orders (const InfChatRoom *room);
 GArray *inf_chat_room_list_people (const InfChatRoom *room);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)

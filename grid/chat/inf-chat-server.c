@@ -201,3 +201,13 @@ inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, Inf
   inf_chat_room_connect (server->room, guest->number, peer, way, nonce, g_get_real_time ());
   act (server);
 }
+
+/* As inf_chat_room_take_order() */
+gboolean
+inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order)
+{
+  gboolean is_new = inf_chat_room_take_order (server->room, order, g_get_real_time ());
+
+  act (server);
+  return is_new;
+}

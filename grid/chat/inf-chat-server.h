@@ -21,5 +21,6 @@ InfChatCharter *inf_chat_server_get_charter (InfChatServer *server);
 const InfChatRoom *inf_chat_server_get_room (InfChatServer *server);
 InfChatPlace *inf_chat_server_describe (InfChatServer *server);
 void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, InfChatWay way);
+gboolean inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order);
 
 G_END_DECLS

@@ -1,7 +1,6 @@
 #include "grid/chat/inf-chat-store.h"
 
 #include "common/inf-db.h"
-#include "grid/chat/inf-chat-room.h"
 
 #include <string.h>
 
@@ -17,7 +16,8 @@ struct _InfChatStore
   GThreadPool *thread; /* one, which does Work in order: what was said before is there when read */
   InfDb *db;           /* the thread's, as is: */
   gboolean is_failing;
-  GPtrArray *rooms; /* of Room: what the table of that name has */
+  GPtrArray *rooms; /* of Room: what the table of that name has, the one that was entered last at
+                       the end */
   guint n_added;
 };
 
@@ -166,9 +166,10 @@ select_entries (InfDb *db, const Query *query, GError **error)
                               " ORDER BY time DESC, number DESC",
                               error)
             : inf_db_prepare (db,
-                              "SELECT frame FROM entries WHERE room = ?1 AND (verb > 0 OR number >"
-                              " (SELECT max(number) FROM entries WHERE room = ?1) - ?2)"
-                              " ORDER BY number DESC",
+                              "SELECT frame FROM entries WHERE room = ?1 AND (verb > 0 OR rowid IN"
+                              " (SELECT rowid FROM entries WHERE room = ?1"
+                              " ORDER BY time DESC, number DESC LIMIT ?2))"
+                              " ORDER BY time DESC, number DESC",
                               error);
 
   if (!statement)
@@ -271,7 +272,7 @@ static gboolean
 load_rooms (InfChatStore *store, GError **error)
 {
   g_autoptr (InfDbStatement) row
-      = inf_db_prepare (store->db, "SELECT charter, served FROM rooms", error);
+      = inf_db_prepare (store->db, "SELECT charter, served FROM rooms ORDER BY rowid", error);
   gboolean is_there = TRUE;
 
   while (row && inf_db_step (store->db, row, &is_there, error))
@@ -342,24 +343,20 @@ look_up (InfChatStore *store, const InfChatCharter *charter)
 /**
  * inf_chat_store_find_room:
  * @store: a store
- * @name: a room's name
+ * @name: (nullable): a room's name; %NULL for any
  *
- * Returns: (transfer none) (nullable): of the rooms called so that this node was in, the one that
- *   was founded last
+ * Returns: (transfer none) (nullable): of the rooms called so, the one that this node was in last
  */
 InfChatCharter *
 inf_chat_store_find_room (InfChatStore *store, const char *name)
 {
-  InfChatCharter *found = NULL;
-
-  for (guint i = 0; i < store->rooms->len; i++)
+  for (guint i = store->rooms->len; i-- > 0;)
     {
       InfChatCharter *charter = ((Room *)store->rooms->pdata[i])->charter;
-      if (g_str_equal (charter->name, name)
-          && (!found || charter->founded_unix_us > found->founded_unix_us))
-        found = charter;
+      if (!name || g_str_equal (charter->name, name))
+        return charter;
     }
-  return found;
+  return NULL;
 }
 
 /**
@@ -392,16 +389,11 @@ inf_chat_store_list_served (InfChatStore *store)
 void
 inf_chat_store_put_room (InfChatStore *store, InfChatCharter *charter, gboolean is_served)
 {
-  Room *room = look_up (store, charter);
+  Room *former = look_up (store, charter);
 
-  if (room && room->is_served == is_served)
-    return;
-  if (!room)
-    {
-      room = room_new (charter, is_served);
-      g_ptr_array_add (store->rooms, room);
-    }
-  room->is_served = is_served;
+  g_ptr_array_add (store->rooms, room_new (charter, is_served));
+  if (former)
+    g_ptr_array_remove (store->rooms, former);
   push (store, write_room, room_new (charter, is_served), room_free);
 }
 
@@ -439,17 +431,17 @@ queue_query (InfChatStore *store, InfChatCharter *charter, const char *text, gin
  * inf_chat_store_load_async:
  * @store: a store
  * @charter: a room
+ * @n_latest: how many entries are read besides the founder's orders
  * @callback: when it is read; see inf_chat_store_read_finish()
  * @user_data: for @callback
  *
  * Reads what inf_chat_room_new() wants.
  */
 void
-inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter,
+inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter, guint n_latest,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
-  queue_query (store, charter, NULL, 0, INF_CHAT_RECENT_ENTRIES,
-               g_task_new (NULL, NULL, callback, user_data));
+  queue_query (store, charter, NULL, 0, n_latest, g_task_new (NULL, NULL, callback, user_data));
 }
 
 /**

@@ -25,7 +25,7 @@ GPtrArray *inf_chat_store_list_served (InfChatStore *store);
 void inf_chat_store_put_room (InfChatStore *store, InfChatCharter *charter, gboolean is_served);
 
 void inf_chat_store_add (InfChatStore *store, InfChatEntry *entry);
-void inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter,
+void inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter, guint n_latest,
                                 GAsyncReadyCallback callback, gpointer user_data);
 void inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, const char *text,
                                   gint64 before_unix_us, guint limit, GAsyncReadyCallback callback,

@@ -434,6 +434,8 @@ come_in (Line *line, GVariant *body)
   g_clear_handle_id (&self->timer, g_source_remove);
   inf_chat_store_put_room (inf_chat_get_store (self->chat), self->charter,
                            inf_peer_id_equal (&self->last_server, own_id (self)));
+  if (!is_back)
+    inf_chat_hand_over_orders (self->chat, self->charter, &self->last_server);
   if (is_back)
     emit_text (self, "way", "way", inf_chat_way_to_text (line->way));
   else
@@ -518,7 +520,11 @@ take_entry (Line *line, GBytes *frame, GError **error)
   if (!inf_chat_entry_verify (entry, self->charter, get_grid (self), self->known, error))
     return FALSE;
   if (inf_peer_id_equal (&entry->message->author_id, own_id (self)))
-    inf_chat_outbox_note_taken (self->outbox, entry->message->number, entry->time_unix_us);
+    {
+      inf_chat_outbox_note_taken (self->outbox, entry->message->number, entry->time_unix_us);
+      /* so that an order counts as later than those before, whatever the clock has done */
+      self->last_said = MAX (self->last_said, entry->message->number);
+    }
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
   describe_entry (&event, entry, own_id (self));
   if (entry->message->verb != INF_CHAT_SAID)
@@ -961,7 +967,7 @@ on_told (const InfChatMessage *message, gpointer user_data)
   if (!message)
     {
       g_autoptr (InfChatVisit) keep = g_object_ref (self);
-      end_with_reason (self, "this node left its grid");
+      end_with_reason (self, "this node is no longer connected to its grid");
       return FALSE;
     }
   /* the room has introduced them, or not */

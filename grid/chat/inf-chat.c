@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define METHOD_ORDER "chat.order" /* the ENTRY frame of an order → empty */
 #define COMPARE_TIMEOUT_MS 15000
 #define COMPARE_AGAIN_MS 2000
 #define MAX_COMPARISONS 10
@@ -41,6 +42,50 @@ find_by_name (InfChat *chat, const char *name)
     if (g_str_equal (inf_chat_server_get_charter (chat->servers->pdata[i])->name, name))
       return chat->servers->pdata[i];
   return NULL;
+}
+
+typedef struct
+{
+  InfChat *chat;
+  InfChatCharter *charter;
+  InfPeerId server;
+} Handover;
+
+static void
+on_orders_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Handover *handover = user_data;
+  g_autoptr (InfChat) chat = handover->chat;
+  g_autoptr (InfChatCharter) charter = handover->charter;
+  g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
+  g_autoptr (InfPeerInfo) info
+      = chat->store ? inf_gossip_lookup (chat->context->gossip, &handover->server) : NULL;
+
+  if (!info)
+    return;
+  g_autoptr (InfEndpoint) server
+      = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
+  g_autoptr (InfChatRoom) known = inf_chat_room_new (charter, chat->membership, history);
+  g_autoptr (GList) orders = inf_chat_room_list_orders (known);
+  for (GList *link = orders; link; link = link->next)
+    inf_links_call_async (chat->context->links, server, METHOD_ORDER,
+                          ((InfChatEntry *)link->data)->frame, COMPARE_TIMEOUT_MS, NULL, NULL,
+                          NULL);
+}
+
+/**
+ * inf_chat_hand_over_orders:
+ * @chat: a chat that is not stopped
+ * @charter: a room
+ * @server: a node that serves it, and may have been away when its founder muted or removed somebody
+ */
+void
+inf_chat_hand_over_orders (InfChat *chat, InfChatCharter *charter, const InfPeerId *server)
+{
+  const Handover handover = { inf_chat_ref (chat), inf_chat_charter_ref (charter), *server };
+
+  inf_chat_store_load_async (chat->store, charter, 0, on_orders_read,
+                             g_memdup2 (&handover, sizeof handover));
 }
 
 /* Two nodes may serve one room: after the network was in two, or when one is back whose room
@@ -89,8 +134,10 @@ compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
         {
           const InfChatPlace *place = own->pdata[k];
           InfChatServer *server = find_by_id (chat, place->charter->id);
-          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes)
-              || !gives_way (inf_chat_server_get_room (server), place, their))
+          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes))
+            continue;
+          inf_chat_hand_over_orders (chat, place->charter, peer);
+          if (!gives_way (inf_chat_server_get_room (server), place, their))
             continue;
           g_message ("another node goes on with the chat room %s", place->charter->name);
           inf_chat_store_put_room (chat->store, place->charter, FALSE);
@@ -189,6 +236,19 @@ on_rooms (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, reply);
 }
 
+/* An order may change who is to serve the room. */
+static void
+on_order (InfLinkCall *call, gpointer user_data)
+{
+  InfChat *chat = user_data;
+  g_autoptr (InfChatEntry) order = inf_chat_entry_parse (inf_link_call_get_request (call), NULL);
+  InfChatServer *server = order ? find_by_id (chat, order->message->room) : NULL;
+
+  if (server && inf_chat_server_take_order (server, order))
+    meet_everybody (chat);
+  inf_link_call_return (call, NULL);
+}
+
 static void
 on_guest (InfLinkIncoming *incoming, gpointer user_data)
 {
@@ -283,7 +343,7 @@ open_charter (GTask *task, InfChatCharter *charter)
     }
   g_object_set_data_full (G_OBJECT (task), "charter", inf_chat_charter_ref (charter),
                           (GDestroyNotify)inf_chat_charter_unref);
-  inf_chat_store_load_async (chat->store, charter, on_history, task);
+  inf_chat_store_load_async (chat->store, charter, INF_CHAT_RECENT_ENTRIES, on_history, task);
 }
 
 /**
@@ -429,6 +489,8 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, 
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_links_add_method (context->links, INF_METHOD_CHAT_ROOMS, INF_LINK_METHOD_MEMBERS, on_rooms,
                         chat, NULL);
+  inf_links_add_method (context->links, METHOD_ORDER, INF_LINK_METHOD_MEMBERS, on_order, chat,
+                        NULL);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
   g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), chat);
 

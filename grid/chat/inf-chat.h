@@ -37,6 +37,7 @@ void inf_chat_reopen_async (InfChat *chat, InfChatCharter *charter, GAsyncReadyC
                             gpointer user_data);
 gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
+void inf_chat_hand_over_orders (InfChat *chat, InfChatCharter *charter, const InfPeerId *server);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)
 

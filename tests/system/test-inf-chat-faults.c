@@ -120,6 +120,53 @@ test_who_is_muted_does_not_take_over (void)
   g_assert_cmpuint (grid_talker_find (ash, "entered", "server", "ash"), ==, 0);
 }
 
+static void
+test_a_server_learns_the_orders_it_missed (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  grid_talker_free (grid_talker_enter (grid, "elm"));
+  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  for (guint i = 0; i < 5; i++)
+    grid_talker_say (oak, "what elm misses");
+  grid_talker_say (oak, "/remove ash");
+  grid_talker_await (oak, "removed", NULL, NULL);
+  grid_must (grid, "oak", "chat", "close", NULL);
+
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
+  g_autoptr (GridTalker) founder = grid_talker_enter (grid, "oak");
+  grid_talker_await (ash, "closed", "text", "the founder has removed you");
+  grid_talker_say (founder, "/readmit ash");
+  grid_talker_await (founder, "readmitted", NULL, NULL);
+
+  /* The later order counts, though the other server has given it the lower place. */
+  grid_must (grid, "elm", "chat", "close", NULL);
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  grid_talker_free (grid_talker_enter (grid, "ash"));
+}
+
+/* With more guests, it would be the one to go on. */
+static void
+test_who_was_muted_while_cut_off_gives_way (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
+  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
+  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
+  grid_talker_say (oak, "/mute elm");
+  grid_talker_await (ash, "entered", "server", "elm");
+  grid_talker_await (oak, "gone", "name", "ash");
+  g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
+  grid_talker_say (ash, "together");
+  grid_talker_await (oak, "said", "text", "together");
+  grid_talker_await (elm, "muted", NULL, NULL);
+}
+
 /* A history that takes longer than any single wait, and programs that fail while the line is full
  */
 static void
@@ -179,8 +226,11 @@ add_tests (void)
       g_test_add_func ("/grid/chat-faults/slow-server", test_a_slow_server_keeps_its_room);
       g_test_add_func ("/grid/chat-faults/stands-still",
                        test_a_program_that_stands_still_is_given_up);
+      g_test_add_func ("/grid/chat-faults/muted-while-cut-off",
+                       test_who_was_muted_while_cut_off_gives_way);
       return;
     }
+  g_test_add_func ("/grid/chat-faults/missed-orders", test_a_server_learns_the_orders_it_missed);
   g_test_add_func ("/grid/chat-faults/muted", test_who_is_muted_does_not_take_over);
   g_test_add_func ("/grid/chat-faults/server-dies", test_another_goes_on_when_the_server_dies);
   g_test_add_func ("/grid/chat-faults/falls-apart", test_a_network_falls_apart_and_heals);

@@ -100,6 +100,13 @@ test_two_talk_by_an_mpi_program_of_their_own (void)
   g_assert_cmpuint (grid_talker_await (elm, "told", "text", "first"), <,
                     grid_talker_await (elm, "told", "text", "second"));
 
+  /* what comes too fast is late, and not lost */
+  for (guint i = 0; i < 30; i++)
+    grid_talker_say (ash, "/msg elm more");
+  grid_talker_say (ash, "/msg elm last");
+  grid_talker_await (elm, "told", "text", "last");
+  g_assert_cmpuint (grid_talker_find (ash, "refused", NULL, NULL), ==, 0);
+
   g_clear_pointer (&elm, grid_talker_free);
   g_clear_pointer (&ash, grid_talker_free);
   grid_await_no_strangers (grid);

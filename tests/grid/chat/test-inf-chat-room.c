@@ -524,6 +524,32 @@ test_others_see_who_types (void)
   g_assert_null (next_frame (room, 2, INF_CHAT_TYPING));
 }
 
+static gboolean
+hand_over (Room *room, guint author, InfChatVerb verb, guint64 number)
+{
+  g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
+      1, CHAT_NOW_UNIX_US,
+      chat_message (room->grid, author, verb, verb == INF_CHAT_SAID ? -1 : 2, number, "so"),
+      inf_membership_get_certificate (room->grid->members[author]));
+
+  return inf_chat_room_take_order (room->room, entry, room->now_unix_us);
+}
+
+static void
+test_only_later_orders_of_the_founder_are_taken_over (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  g_assert_false (hand_over (room, 1, INF_CHAT_MUTED, 5));
+  g_assert_false (hand_over (room, 0, INF_CHAT_SAID, 5));
+  g_assert_true (hand_over (room, 0, INF_CHAT_MUTED, 5));
+  g_assert_false (hand_over (room, 0, INF_CHAT_MUTED, 5));
+  g_assert_false (hand_over (room, 0, INF_CHAT_UNMUTED, 4));
+  g_assert_false (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 2)));
+  g_assert_true (hand_over (room, 0, INF_CHAT_UNMUTED, 6));
+  g_assert_true (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 2)));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -550,5 +576,7 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/silent-connections", test_silent_connections_do_not_fill_the_room);
   g_test_add_func ("/chat-room/typing", test_others_see_who_types);
   g_test_add_func ("/chat/room/pasted", test_what_is_pasted_waits_for_its_turn);
+  g_test_add_func ("/chat/room/orders-handed-over",
+                   test_only_later_orders_of_the_founder_are_taken_over);
   return g_test_run ();
 }

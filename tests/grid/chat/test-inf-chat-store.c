@@ -100,7 +100,7 @@ test_orders_outlast_what_is_said (Fixture *f, gconstpointer data)
   inf_chat_store_add (f->store, order);
   for (guint i = 2; i < 400; i++)
     add (f, 1, i, "and so on");
-  inf_chat_store_load_async (f->store, f->grid->charter, on_read, &history);
+  inf_chat_store_load_async (f->store, f->grid->charter, 200, on_read, &history);
   while (!history)
     g_main_context_iteration (NULL, TRUE);
   g_assert_cmpuint (history->len, ==, 201);
