@@ -172,14 +172,6 @@ drop_links (gpointer links)
 /* gossip: who is there; silent before there is something to say */
 
 static void
-on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
-{
-  if (inf_gossip_count_others (gossip) > 0)
-    INF_SESSION (user_data)->is_disowned = FALSE;
-  g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
-}
-
-static void
 on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
   InfSession *self = user_data;
@@ -203,19 +195,30 @@ on_last_peer_dialled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_signal_emit_by_name (self, "disowned");
 }
 
-/* Gossip does not answer a member that was removed, so all seem to have died. A link tells. */
+/* Gossip does not answer a member that was removed, so all fall silent. A link tells. */
 static void
 ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, id);
 
-  if (!info || inf_gossip_count_others (gossip) > 0)
+  if (!info || (info->state != INF_PEER_SUSPECT && info->state != INF_PEER_DEAD)
+      || inf_gossip_hears_others (gossip))
     return;
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
   /* the session must not outlive the parts that it borrows */
   GWeakRef *session = g_new (GWeakRef, 1);
   g_weak_ref_init (session, self);
   inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialled, session);
+}
+
+static void
+on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
+{
+  if (inf_gossip_hears_others (gossip))
+    INF_SESSION (user_data)->is_disowned = FALSE;
+  else
+    ask_whether_disowned (user_data, gossip, id);
+  g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
 }
 
 /**

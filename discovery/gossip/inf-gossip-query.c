@@ -77,6 +77,16 @@ inf_gossip_count_others (InfGossip *self)
   return inf_roster_count_live (inf_swim_get_roster (inf_gossip_core_get_swim (self->core))) - 1;
 }
 
+/* Returns: whether another peer is alive, and under no suspicion */
+gboolean
+inf_gossip_hears_others (InfGossip *self)
+{
+  return self->core
+         && inf_roster_count_in_state (inf_swim_get_roster (inf_gossip_core_get_swim (self->core)),
+                                       INF_PEER_ALIVE)
+                > 1;
+}
+
 /**
  * inf_gossip_list:
  * @self: a gossip

@@ -362,8 +362,10 @@ test_a_removed_member_is_cut_off (void)
   grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm count ash no more");
   grid_refused (grid, 125, "does not take this node for a member of its grid", "ash", "run",
                 "--nodes", "3", "/bin/true", NULL);
+  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash hears that it was removed");
+  g_assert_false (takes_both_for_dead (grid));
   grid_poll (takes_both_for_dead, grid, GRID_TIMEOUT_MS, "ash gets no more word of the others");
-  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash says that it was removed");
+  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash still says so");
 }
 
 static void
