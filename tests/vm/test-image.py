@@ -24,6 +24,13 @@ PATIENCE_S = 120
 MIB = 1 << 20
 
 
+def wait_for(condition):
+    end = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.2)
+
+
 def wait_for_hosts(infinity):
     """The peers by name, once that node knows three with a free slot."""
     end = time.monotonic() + PATIENCE_S
@@ -53,6 +60,8 @@ def test(lab, cleanup):
     lab.on("oak", "sh", "-ec", "ip address flush eth0; ip address add 198.18.78.2/30 dev eth1; ip link set eth1 up")
     oak = lab.command("oak", lab.infinity)
     run([*oak, "grid", "create", "lab"])
+    # A new interface takes a moment to run, and an invite names the addresses that the node has by then.
+    wait_for(lambda: "198.18.78.2" in run([*oak, "peers"]))
     token = run([*oak, "grid", "invite", "--uses", "2"]).strip()
     first, second = f"{cable}-first", f"{cable}-second"
     for name, port in (first, 7848), (second, 7850):

@@ -41,7 +41,7 @@ gives_up() { wait_for 60 says '^failed$' "$@"; }
 
 yields_to_a_running_node() {
   systemctl --user start infinityd
-  gives_up systemctl --user is-active infinityd && wait_for 60 says 'infinity daemon stop' journalctl --user --unit infinityd
+  gives_up systemctl --user is-active infinityd && wait_for 60 says 'infinity daemon stop' journalctl --identifier infinityd
 }
 
 names_mistakes() {
