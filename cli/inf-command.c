@@ -208,6 +208,24 @@ run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GErr
   return command->run (arguments, error);
 }
 
+/* Returns: (transfer full): a copy of @argv, in which mpirun's "-np" and Slurm's "-n4" and "-N4"
+ * are what GLib knows. A program's arguments are taken from @argv, and so stay as they are. */
+static char **
+spell_out (const InfCommand *command, int argc, char **argv)
+{
+  char **words = g_new0 (char *, argc + 1);
+
+  for (int i = 0; i < argc; i++)
+    if (command->is_strict && g_str_equal (argv[i], "-np"))
+      words[i] = g_strdup ("-n");
+    else if (command->is_strict && argv[i][0] == '-' && g_ascii_tolower (argv[i][1]) == 'n'
+             && g_ascii_isdigit (argv[i][2]))
+      words[i] = g_strconcat (argv[i][1] == 'n' ? "--ranks=" : "--nodes=", argv[i] + 2, NULL);
+    else
+      words[i] = g_strdup (argv[i]);
+  return words;
+}
+
 /**
  * inf_command_run:
  * @command: a command
@@ -228,10 +246,7 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
     return command->main (argc, argv);
 
   context = make_context (command);
-  words = g_new0 (char *, argc + 1);
-  /* "-np" is mpirun's "-n". A program's arguments are taken from @argv, and so stay as they are. */
-  for (int i = 0; i < argc; i++)
-    words[i] = g_strdup (command->is_strict && g_str_equal (argv[i], "-np") ? "-n" : argv[i]);
+  words = spell_out (command, argc, argv);
   gboolean is_parsed = g_option_context_parse_strv (context, &words, &error);
   /* GLib leaves the “--” where a word with a dash follows */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
@@ -311,8 +326,10 @@ inf_cli_main (int argc, char **argv)
 
   setlocale (LC_ALL, "");
   g_set_prgname ("infinity");
+  command = inf_command_find (argv + 1, &n_words);
   if (!check_text (argc, argv))
-    return INF_EXIT_USAGE;
+    return command && command->gives_program_status ? (int)inf_exit_beside_program (INF_EXIT_USAGE)
+                                                    : INF_EXIT_USAGE;
 
   implied = command_for_option (argc > 1 ? argv[1] : NULL);
   if (implied)
@@ -320,7 +337,6 @@ inf_cli_main (int argc, char **argv)
       gboolean is_replaced = !g_str_equal (implied, "status");
       return inf_command_run (find_by_name (implied), argc - is_replaced, argv + is_replaced);
     }
-  command = inf_command_find (argv + 1, &n_words);
   if (!command && argc > 2 && inf_command_is_group (argv[1])
       && (g_str_equal (argv[2], "--help") || g_str_equal (argv[2], "-h")))
     {

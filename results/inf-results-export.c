@@ -38,6 +38,32 @@ check_no_conflict (GPtrArray *outputs, int to_fd, const char *to_dir, GError **e
   return TRUE;
 }
 
+/* No link is followed: what a stranger's machine sends stays below the directory that was named. */
+static gboolean
+check_no_link (GPtrArray *outputs, int to_fd, const char *to_dir, GError **error)
+{
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      const char *path = ((const InfManifestOutput *)outputs->pdata[i])->path;
+
+      for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+        {
+          g_autofree char *directory = g_strndup (path, (gsize)(slash - path));
+          struct stat status;
+
+          if (fstatat (to_fd, directory, &status, AT_SYMLINK_NOFOLLOW) != 0
+              || !S_ISLNK (status.st_mode))
+            continue;
+          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+                       "%s/%s is a link, which outputs don't follow; nothing was written, choose "
+                       "another directory",
+                       to_dir, directory);
+          return FALSE;
+        }
+    }
+  return TRUE;
+}
+
 /* What a stranger's machine calls ".profile" must not become one. */
 static gboolean
 check_hidden (GPtrArray *outputs, int to_fd, GError **error)
@@ -273,6 +299,7 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
   gboolean is_new = !g_file_test (to_dir, G_FILE_TEST_EXISTS);
   int to_fd = chosen ? open_export_dir (to_dir, error) : -1;
   gboolean ok = to_fd >= 0 && check_hidden (chosen, to_fd, error)
+                && check_no_link (chosen, to_fd, to_dir, error)
                 && (replace || check_no_conflict (chosen, to_fd, to_dir, error))
                 && copy_outputs (chosen, from_fd, to_fd, replace, copy, error);
 

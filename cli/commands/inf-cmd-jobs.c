@@ -306,6 +306,8 @@ run_get (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusJobs1 *jobs = open_jobs (&client, error);
+  g_autofree char *inside = g_canonicalize_filename (arguments[1], "/job");
+  const char *path = g_str_has_prefix (inside, "/job/") ? inside + strlen ("/job/") : arguments[1];
   guint64 offset = 0;
   gsize size = 1;
 
@@ -315,8 +317,8 @@ run_get (char **arguments, GError **error)
     {
       g_autoptr (GVariant) data = NULL;
 
-      if (!inf_dbus_jobs1_call_read_file_sync (jobs, arguments[0], opt_host ? opt_host : "",
-                                               arguments[1], offset, &data, NULL, error))
+      if (!inf_dbus_jobs1_call_read_file_sync (jobs, arguments[0], opt_host ? opt_host : "", path,
+                                               offset, &data, NULL, error))
         return INF_EXIT_FAILURE;
       const char *part = g_variant_get_fixed_array (data, &size, 1);
       if (size > 0 && !write_all (part, size, error))

@@ -215,7 +215,7 @@ append_result (GString *text, GVariant *job)
   else if (*result && has_files)
     g_string_append_printf (text, "\nIts outputs are in %s", result);
   else if (*result)
-    g_string_append_printf (text, "\nIt left no files; what it printed is in %s", result);
+    g_string_append_printf (text, "\nNo files came home; what it printed is in %s", result);
   if (*notice)
     g_string_append_printf (text, "\nBut %s", notice);
 }

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
+#include "results/inf-result-place.h"
 
 #include <gio/gunixinputstream.h>
 #include <string.h>
@@ -371,6 +372,21 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
     g_task_return_boolean (task, TRUE);
 }
 
+static gboolean
+has_match (const InfManifest *manifest, const char *pattern)
+{
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const char *path = ((const InfManifestOutput *)manifest->outputs->pdata[i])->path;
+      const char *slash
+          = g_str_has_prefix (path, INF_RESULT_PLACE_PREFIX) ? strchr (path, '/') : NULL;
+
+      if (inf_job_pattern_matches (pattern, slash ? slash + 1 : path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Returns: (transfer full) (nullable): what the submitter should know of the result */
 static char *
 describe_trouble (const Writing *writing, InfJob *job)
@@ -390,6 +406,11 @@ describe_trouble (const Writing *writing, InfJob *job)
                             "%s%" G_GUINT64_FORMAT " of the files that it left did not come here; "
                             "“infinity results %s” says why",
                             text->len > 0 ? "; " : "", manifest->n_missing, manifest->job_name);
+  for (char **pattern = inf_job_get_spec (job)->outputs; *pattern && !inf_job_get_reason (job);
+       pattern++)
+    if (!has_match (manifest, *pattern))
+      g_string_append_printf (text, "%sno file matches the output “%s”", text->len > 0 ? "; " : "",
+                              *pattern);
   return text->len > 0 ? g_strdup (text->str) : NULL;
 }
 

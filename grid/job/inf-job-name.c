@@ -32,6 +32,20 @@ is_safe_component (const char *name, gsize length)
          && is_printable (name, length);
 }
 
+/* Simulations call folders by their time, which may be "-180" or "-1e-05". Taken for options,
+ * digits do no harm. */
+static gboolean
+is_option (const char *name, gsize length)
+{
+  char *end;
+
+  if (name[0] != '-')
+    return FALSE;
+  g_ascii_strtod (name, &end);
+  return !g_ascii_isdigit (name[1]) || end != name + length
+         || strspn (name, "-+.0123456789e") < length;
+}
+
 /* Programs hide files of their own, which belong to what they leave. What begins with OWN_PREFIX is
  * being copied. */
 static gboolean
@@ -39,7 +53,7 @@ is_file_name (const char *name, gsize length)
 {
   gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
 
-  return length > 0 && length <= FILE_NAME_MAX_BYTES && name[0] != '-' && !is_dots
+  return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_option (name, length) && !is_dots
          && !g_str_has_prefix (name, OWN_PREFIX) && is_printable (name, length);
 }
 
@@ -79,7 +93,7 @@ inf_job_name_is_safe (const char *name)
  *
  * Returns: whether @path can be that of a file in /job or in a result's folder: relative, at most
  *   %INF_JOB_PATH_MAX_BYTES long and %INF_JOB_PATH_MAX_DEPTH deep, and made of printable names, of
- *   which none begins with '-'. They may be hidden
+ *   which none but a number begins with '-'. They may be hidden
  */
 gboolean
 inf_job_path_is_safe (const char *path)

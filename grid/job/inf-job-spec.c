@@ -249,11 +249,31 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
   return ranks;
 }
 
+/**
+ * inf_job_pattern_matches:
+ * @pattern: with `*`, which matches '/' too, and `?`
+ * @path: relative to /job
+ *
+ * Returns: whether @pattern names @path or a folder that it is in, with or without "./" before and
+ * "/" after
+ */
+gboolean
+inf_job_pattern_matches (const char *pattern, const char *path)
+{
+  g_autofree char *name = g_strdup (g_str_has_prefix (pattern, "./") ? pattern + 2 : pattern);
+
+  if (g_str_has_suffix (name, "/"))
+    name[strlen (name) - 1] = '\0';
+  g_autofree char *below = g_strconcat (name, "/*", NULL);
+  return !*name || g_str_equal (name, ".") || g_pattern_match_simple (name, path)
+         || g_pattern_match_simple (below, path);
+}
+
 static gboolean
 matches_any (char **patterns, const char *path)
 {
   for (; *patterns; patterns++)
-    if (g_pattern_match_simple (*patterns, path))
+    if (inf_job_pattern_matches (*patterns, path))
       return TRUE;
   return FALSE;
 }
@@ -276,7 +296,7 @@ inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path)
  * @spec: a spec
  * @path: relative to /job
  *
- * Returns: whether the submitter wants @path brought home. '*' matches '/' too.
+ * Returns: whether the submitter wants @path brought home
  */
 gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)

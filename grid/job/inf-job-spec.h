@@ -161,6 +161,7 @@ char *inf_job_spec_program_name (const InfJobSpec *spec);
 char *inf_job_spec_find_place (const InfJobSpec *spec, const char *program);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 gboolean inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path);
+gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 InfJobInput *inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path);
 

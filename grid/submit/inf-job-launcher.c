@@ -94,6 +94,10 @@ make_env (InfJob *job)
   g_strv_builder_add_many (builder, id, table, NULL);
   if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
     g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
+  /* Where the stack has no limit, the C library gives threads 2 MiB in place of the usual 8. */
+  if (!g_environ_getenv (spec->env, "OMP_STACKSIZE")
+      && !g_environ_getenv (spec->env, "GOMP_STACKSIZE"))
+    g_strv_builder_add (builder, "OMP_STACKSIZE=8M");
   g_strv_builder_addv (builder, (const char **)spec->env);
   return g_strv_builder_end (builder);
 }

@@ -4,6 +4,8 @@
 #include "grid/job/inf-executable.h"
 
 #include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Finds out what a job's own programs need, before anything is leased. In doubt the job runs, and
@@ -34,6 +36,32 @@ read_executable (const char *path)
   InfExecutable *executable = inf_executable_read (fd);
   close (fd);
   return executable;
+}
+
+/* What is wrong with a script's first line on every host: a job sees programs below /usr and /job
+ * alone. */
+static gboolean
+check_script (const char *path, GError **error)
+{
+  int fd = g_path_is_absolute (path) ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  char line[256] = "", interpreter[256];
+
+  if (fd < 0)
+    return TRUE;
+  gboolean is_script
+      = read (fd, line, sizeof line - 1) > 0 && sscanf (line, "#! %255[^ \t\n]", interpreter) == 1;
+  close (fd);
+  if (is_script && line[strcspn (line, "\r\n")] == '\r')
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                 "%s has Windows line endings: convert it with dos2unix", path);
+  else if (is_script
+           && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job)/|[^/])", interpreter, 0, 0))
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                 "%s needs %s, but a job sees the hosts' programs below /usr alone", path,
+                 interpreter);
+  else
+    return TRUE;
+  return FALSE;
 }
 
 /* Under Open MPI's mpiexec each of its processes would take itself for the only one. */
@@ -69,7 +97,7 @@ add_needs (const InfJobSpec *spec, const char *path, Needs *needs, GError **erro
       if (!program->has_own_path)
         g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }
-  return TRUE;
+  return program || check_script (path, error);
 }
 
 static void

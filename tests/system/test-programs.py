@@ -125,7 +125,8 @@ os._exit(0)
 
 
 def foreign_scripts(case):
-    for first_line, cause in (("#!/opt/none/python -u", "needs /opt/none/python,"), ("#!/bin/sh\r", "Windows line endings")):
+    for first_line, cause in (("#!/opt/none/python -u", "needs /opt/none/python, but a job sees"), ("#! /usr/none", "needs /usr/none, which this host"),
+                              ("#!/bin/sh\r", "Windows line endings")):
         case.write("script", first_line + "\n")
         assert cause in case.type(f"! {case.lab.infinity} run ./script 2>&1")
 
@@ -150,6 +151,13 @@ end program
 """)
     case.type("mpif90 -fstack-arrays -o field field.f90")
     assert case.compare("-n 4 ./field", r"sum +(\d+)") == ["8000030"] * 4
+
+
+def openmp(case):
+    """4 MB on each thread's stack."""
+    case.write("threads.c", '#include <stdio.h>\nint main (void) {\n#pragma omp parallel\n{ volatile char a[4000000]; a[0] = 1; puts ("deep"); } }\n')
+    case.type("cc -fopenmp -fstack-clash-protection -o threads threads.c")
+    assert case.type(f"{case.lab.infinity} run -n 1 --slots 2 --env OMP_NUM_THREADS=2 ./threads").count("deep") == 2
 
 
 def java(case):
@@ -182,6 +190,7 @@ NEEDS = {
     checkpoint: MPI4PY,
     foreign_scripts: ("/bin/sh", "dash"),
     fortran: ("/usr/bin/gfortran", "gfortran"),
+    openmp: ("/usr/bin/cc", "gcc"),
     java: ("/usr/bin/javac", "default-jdk-headless"),
     r: ("/usr/bin/Rscript", "r-base-core"),
 }

@@ -168,6 +168,10 @@ test_names_stay_in_their_folder (void)
                      g_str_equal (bad[i], ".hidden") || g_str_equal (bad[i], "a/b"));
   g_assert_true (inf_job_name_is_safe ("sum of 3 – é.txt"));
   g_assert_true (inf_job_path_is_safe ("a/b c/d.txt"));
+  g_assert_true (inf_job_path_is_safe ("-180/-1.5e-05/-2"));
+  g_assert_false (inf_job_path_is_safe ("-0e"));
+  g_assert_false (inf_job_path_is_safe ("-0xf"));
+  g_assert_false (inf_job_path_is_safe ("-inf"));
 }
 
 static void
@@ -213,11 +217,14 @@ test_wanted_outputs_are_patterns (void)
 {
   g_autoptr (InfJobSpec) all = parse ("{'program': <'taskadd'>}", NULL);
   g_autoptr (InfJobSpec) some
-      = parse ("{'program': <'taskadd'>, 'outputs': <['*.txt', 'a/b']>}", NULL);
+      = parse ("{'program': <'taskadd'>, 'outputs': <['*.txt', 'a/b', './out/']>}", NULL);
 
   g_assert_true (inf_job_spec_wants_output (all, "anything"));
   g_assert_true (inf_job_spec_wants_output (some, "sum.txt"));
   g_assert_true (inf_job_spec_wants_output (some, "a/b"));
+  g_assert_true (inf_job_spec_wants_output (some, "a/b/c/d"));
+  g_assert_true (inf_job_spec_wants_output (some, "out/1"));
+  g_assert_false (inf_job_spec_wants_output (some, "outer"));
   g_assert_false (inf_job_spec_wants_output (some, "core"));
 }
 
