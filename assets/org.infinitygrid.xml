@@ -878,7 +878,7 @@
       <arg name="visit" type="u" direction="in"/>
     </method>
     <!-- The latest messages that this node was shown in a room and that contain TEXT, in whatever case, the earliest first.
-         ROOM: "" for the one that it was in last. BEFORE_UNIX: 0 for now. LIMIT: up to 200. -->
+         ROOM: "" for the one that it entered or served last. BEFORE_UNIX: 0 for now. LIMIT: up to 200. -->
     <method name="Search">
       <arg name="room" type="s" direction="in"/>
       <arg name="text" type="s" direction="in"/>

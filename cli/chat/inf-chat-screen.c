@@ -73,6 +73,8 @@ on_input (int fd, GIOCondition condition, gpointer user_data)
           screen->func (line, screen->user_data);
         }
     }
+  if ((gsize)size < sizeof bytes)
+    inf_line_editor_pause (screen->editor);
   if (is_changed && *inf_line_editor_get_text (screen->editor))
     screen->func ("", screen->user_data);
   if (is_changed)

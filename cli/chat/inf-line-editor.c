@@ -237,6 +237,8 @@ ends_sequence (const GString *sequence)
 
   if (sequence->len >= MAX_SEQUENCE_BYTES)
     return TRUE;
+  if (sequence->len == 2)
+    return last != '[' && last != 'O';
   return sequence->len > 2 && last >= '@' && last <= '~';
 }
 
@@ -260,9 +262,6 @@ inf_line_editor_feed (InfLineEditor *editor, guint8 byte)
   GString *sequence = editor->sequence;
   InfLineKey key = INF_LINE_NOTHING;
 
-  /* The key Esc by itself means nothing, and takes no other with it. */
-  if (sequence->len == 1 && sequence->str[0] == ESCAPE && byte != '[' && byte != 'O')
-    g_string_truncate (sequence, 0);
   if (sequence->len == 0 && byte != ESCAPE && (byte < ' ' || byte == 0x7f))
     return press_control (editor, byte);
   g_string_append_c (sequence, (char)byte);
@@ -275,6 +274,15 @@ inf_line_editor_feed (InfLineEditor *editor, guint8 byte)
     key = insert (editor, sequence->str, sequence->len);
   g_string_truncate (sequence, 0);
   return key;
+}
+
+/* Nothing more has come: an ESC at the end was the key Esc, which means nothing and takes no other
+ * with it. */
+void
+inf_line_editor_pause (InfLineEditor *editor)
+{
+  if (!editor->is_pasted && g_str_equal (editor->sequence->str, "\033"))
+    g_string_truncate (editor->sequence, 0);
 }
 
 /**

@@ -31,6 +31,7 @@ InfLineEditor *inf_line_editor_new (gsize max_size_bytes);
 void inf_line_editor_free (InfLineEditor *editor);
 
 InfLineKey inf_line_editor_feed (InfLineEditor *editor, guint8 byte);
+void inf_line_editor_pause (InfLineEditor *editor);
 char *inf_line_editor_take (InfLineEditor *editor);
 const char *inf_line_editor_get_text (InfLineEditor *editor);
 char *inf_line_editor_render (InfLineEditor *editor, gsize width, gsize *ret_cursor);

@@ -268,10 +268,11 @@ inf_chat_entry_verify (const InfChatEntry *entry, const InfChatCharter *charter,
       return FALSE;
     }
   if (message->verb != INF_CHAT_SAID
-      && !inf_peer_id_equal (&message->author_id, &charter->founder_id))
+      && (!inf_peer_id_equal (&message->author_id, &charter->founder_id)
+          || inf_peer_id_equal (&message->subject, &charter->founder_id)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "only the room's founder mutes and removes");
+                           "only the room's founder mutes and removes, and only others");
       return FALSE;
     }
   return check_author (entry, grid, known, error) && inf_chat_message_verify (message, error);

@@ -669,6 +669,8 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
  * @order: from anyone: an entry of whichever server
  * @now_unix_us: the time
  *
+ * The founder's pace holds for these too: what is beyond it comes again with the next who enters.
+ *
  * Returns: whether it is an order of the founder's that this server had missed; it is an entry here
  * then
  */
@@ -681,6 +683,10 @@ inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 n
       room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_unix_us);
   if (!inf_chat_entry_verify (entry, room->charter, inf_membership_get_grid (room->membership),
                               NULL, NULL))
+    return FALSE;
+  if (!inf_membership_check_certificate (room->membership, entry->author, now_unix_us, NULL)
+      || !inf_chat_pace_take (ensure_pace (room, &entry->message->author_id, now_unix_us),
+                              strlen (entry->message->text), now_unix_us))
     return FALSE;
   add_entry (room, entry);
   return TRUE;

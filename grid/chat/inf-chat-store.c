@@ -16,7 +16,7 @@ struct _InfChatStore
   GThreadPool *thread; /* one, which does Work in order: what was said before is there when read */
   InfDb *db;           /* the thread's, as is: */
   gboolean is_failing;
-  GPtrArray *rooms; /* of Room: what the table of that name has, the one that was entered last at
+  GPtrArray *rooms; /* of Room: what the table of that name has, the one that was put last at
                        the end */
   guint n_added;
 };
@@ -142,9 +142,9 @@ sweep (InfDb *db, gpointer data, GError **error)
   const InfChatEntry *latest = data;
   g_autoptr (InfDbStatement) statement = inf_db_prepare (
       db,
-      "DELETE FROM entries WHERE room = ?1 AND verb = 0 AND (time < ?2 OR number <= "
-      "(SELECT coalesce(max(number), 0) FROM (SELECT number, sum(size) OVER"
-      " (ORDER BY number DESC) AS total FROM entries WHERE room = ?1) WHERE total > ?3))",
+      "DELETE FROM entries WHERE room = ?1 AND verb = 0 AND (time < ?2 OR rowid IN"
+      " (SELECT id FROM (SELECT rowid AS id, sum(size) OVER (ORDER BY time DESC, number DESC)"
+      " AS total FROM entries WHERE room = ?1) WHERE total > ?3))",
       error);
 
   if (!statement)
@@ -345,7 +345,8 @@ look_up (InfChatStore *store, const InfChatCharter *charter)
  * @store: a store
  * @name: (nullable): a room's name; %NULL for any
  *
- * Returns: (transfer none) (nullable): of the rooms called so, the one that this node was in last
+ * Returns: (transfer none) (nullable): of the rooms called so, the one that this node was in, or
+ * served, last
  */
 InfChatCharter *
 inf_chat_store_find_room (InfChatStore *store, const char *name)

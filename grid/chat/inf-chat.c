@@ -44,6 +44,20 @@ find_by_name (InfChat *chat, const char *name)
   return NULL;
 }
 
+static void
+send_orders (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, to);
+  g_autoptr (InfEndpoint) server
+      = info ? inf_endpoint_new (to, (const char *const *)info->addresses) : NULL;
+  g_autoptr (GList) orders = inf_chat_room_list_orders (room);
+
+  for (GList *link = orders; server && link; link = link->next)
+    inf_links_call_async (chat->context->links, server, METHOD_ORDER,
+                          ((InfChatEntry *)link->data)->frame, COMPARE_TIMEOUT_MS, NULL, NULL,
+                          NULL);
+}
+
 typedef struct
 {
   InfChat *chat;
@@ -58,19 +72,10 @@ on_orders_read (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfChat) chat = handover->chat;
   g_autoptr (InfChatCharter) charter = handover->charter;
   g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
-  g_autoptr (InfPeerInfo) info
-      = chat->store ? inf_gossip_lookup (chat->context->gossip, &handover->server) : NULL;
-
-  if (!info)
-    return;
-  g_autoptr (InfEndpoint) server
-      = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
   g_autoptr (InfChatRoom) known = inf_chat_room_new (charter, chat->membership, history);
-  g_autoptr (GList) orders = inf_chat_room_list_orders (known);
-  for (GList *link = orders; link; link = link->next)
-    inf_links_call_async (chat->context->links, server, METHOD_ORDER,
-                          ((InfChatEntry *)link->data)->frame, COMPARE_TIMEOUT_MS, NULL, NULL,
-                          NULL);
+
+  if (chat->store)
+    send_orders (chat, known, &handover->server);
 }
 
 /**
@@ -119,6 +124,13 @@ gives_way (const InfChatRoom *room, const InfChatPlace *own, const InfChatPlace 
   return is_fit == are_they_fit ? inf_chat_place_is_better (their, own) : are_they_fit;
 }
 
+static gboolean
+is_same_room (gconstpointer a, gconstpointer b)
+{
+  return g_bytes_equal (((const InfChatPlace *)a)->charter->bytes,
+                        ((const InfChatPlace *)b)->charter->bytes);
+}
+
 static void
 compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
 {
@@ -126,25 +138,23 @@ compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
   g_autoptr (GPtrArray) theirs = inf_chat_places_decode (their_rooms, grid, NULL);
   g_autoptr (GPtrArray) own = describe_rooms (chat);
 
-  for (guint i = 0; theirs && i < theirs->len; i++)
+  for (guint i = 0; theirs && i < own->len; i++)
     {
-      InfChatPlace *their = theirs->pdata[i];
+      const InfChatPlace *place = own->pdata[i];
+      InfChatServer *server = find_by_id (chat, place->charter->id);
+      guint index;
+
+      if (!g_ptr_array_find_with_equal_func (theirs, place, is_same_room, &index))
+        continue;
+      InfChatPlace *their = theirs->pdata[index];
       their->server = inf_endpoint_new (peer, NULL);
-      for (guint k = 0; k < own->len; k++)
-        {
-          const InfChatPlace *place = own->pdata[k];
-          InfChatServer *server = find_by_id (chat, place->charter->id);
-          if (!server || !g_bytes_equal (place->charter->bytes, their->charter->bytes))
-            continue;
-          inf_chat_hand_over_orders (chat, place->charter, peer);
-          if (!gives_way (inf_chat_server_get_room (server), place, their))
-            continue;
-          g_message ("another node goes on with the chat room %s", place->charter->name);
-          inf_chat_store_put_room (chat->store, place->charter, FALSE);
-          g_ptr_array_remove_fast (chat->servers, server);
-          inf_chat_server_close (server, INF_ERROR_UNREACHABLE,
-                                 "another node goes on with the room");
-        }
+      send_orders (chat, inf_chat_server_get_room (server), peer);
+      if (!gives_way (inf_chat_server_get_room (server), place, their))
+        continue;
+      g_message ("another node goes on with the chat room %s", place->charter->name);
+      inf_chat_store_put_room (chat->store, place->charter, FALSE);
+      g_ptr_array_remove_fast (chat->servers, server);
+      inf_chat_server_close (server, INF_ERROR_UNREACHABLE, "another node goes on with the room");
     }
 }
 

@@ -31,6 +31,11 @@ test_keys_edit_the_line (void)
   assert_entered (editor, "gone\x15new\r", "new");
   assert_entered (editor, "äb\001\033[3~\r", "b");
   g_assert_cmpint (press (editor, "\r"), ==, INF_LINE_NOTHING);
+
+  /* Alt+B, and Esc by itself */
+  press (editor, "a\033b\033");
+  inf_line_editor_pause (editor);
+  assert_entered (editor, "c\r", "ac");
 }
 
 static void
