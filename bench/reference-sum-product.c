@@ -116,5 +116,7 @@ main (int argc, char **argv)
   /* in all, and without reading and parsing the input */
   printf ("elapsed_s %.4f computed_s %.4f integers %zu\n", now_s () - started_s, now_s () - read_s,
           n);
-  return 0;
+  /* Freeing would be timed as part of the reference. */
+  fflush (stdout);
+  _Exit (0);
 }

@@ -130,7 +130,8 @@ print_value (GVariant *value, GVariant *info, gboolean ends_line)
       inf_terminal_print (json);
       return;
     }
-  fwrite (data, 1, size, stdout);
+  if (size > 0)
+    fwrite (data, 1, size, stdout);
   if (ends_line && (size == 0 || data[size - 1] != '\n'))
     fputc ('\n', stdout);
   fflush (stdout);

@@ -301,16 +301,19 @@ void
 inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
 {
   g_autoptr (GError) error = NULL;
+  InfLeasePrepare prepare;
 
   if (lease->state != INF_HOST_LEASE_SIGNED || lease->dir)
     {
       inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease was prepared before");
       return;
     }
-  inf_lease_prepare_clear (&lease->prepare);
-  inf_lease_prepare_init (&lease->prepare);
-  if (!inf_lease_prepare_decode (&lease->prepare, inf_link_call_get_request (call), &error)
-      || !is_for_this_lease (lease, &error) || !make_dir (lease, &error))
+  if (inf_lease_prepare_decode (&prepare, inf_link_call_get_request (call), &error))
+    {
+      inf_lease_prepare_clear (&lease->prepare);
+      lease->prepare = prepare;
+    }
+  if (error || !is_for_this_lease (lease, &error) || !make_dir (lease, &error))
     {
       inf_link_call_return_error (call, error);
       return;

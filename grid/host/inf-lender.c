@@ -444,7 +444,6 @@ on_prepare (InfLinkCall *call, gpointer user_data)
   g_auto (InfLeasePrepare) prepare = { 0 };
   g_autoptr (GError) error = NULL;
 
-  inf_lease_prepare_init (&prepare);
   if (!inf_lease_prepare_decode (&prepare, inf_link_call_get_request (call), &error))
     {
       inf_link_call_return_error (call, error);

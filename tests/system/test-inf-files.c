@@ -123,7 +123,7 @@ test_a_transfer_is_given_up (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *sha256 = share (grid);
-  InfLabProcess *get;
+  g_autoptr (InfLabProcess) get = NULL;
 
   grid_signal_node (grid, "oak", SIGSTOP);
   get = grid_spawn (grid, "elm", "get", "files", "get", sha256, NULL);

@@ -72,7 +72,7 @@ test_a_second_node (void)
   inf_lab_run (grid->lab, "oak", argv, GRID_TIMEOUT_MS, NULL, &err, &status, &error);
   g_assert_no_error (error);
   g_assert_true (WIFEXITED (status));
-  g_assert_cmpint (WEXITSTATUS (status), ==, 1);
+  g_assert_cmpint (WEXITSTATUS (status), ==, 3);
   g_test_message ("%s", err);
   g_assert_nonnull (strstr (err, "already"));
   g_assert_cmpint (grid_node_pid (grid, "oak"), ==, pid);

@@ -274,7 +274,7 @@ test_sender_is_killed (void)
   g_autofree char *sha256 = share (grid, 12);
   g_autofree char *check = g_strdup_printf ("sha256sum ~/shared | grep -q %s", sha256);
   Transfer transfer = { grid, .after_bytes = 6 << 20 };
-  InfLabProcess *get;
+  g_autoptr (InfLabProcess) get = NULL;
 
   set_wire (grid, "oak", 10, 0);
   grid_must (grid, "elm", "host", "set", "--upload", "20K", NULL);
@@ -296,7 +296,7 @@ test_a_trickle_is_passed_over (void)
   g_autofree char *sha256 = share (grid, 6);
   g_autofree char *first = NULL;
   Transfer transfer = { grid };
-  InfLabProcess *get;
+  g_autoptr (InfLabProcess) get = NULL;
 
   /* ash has a link to elm, which it would else make first */
   grid_must (grid, "elm", "files", "add", "/etc/hostname", NULL);

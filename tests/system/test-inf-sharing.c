@@ -126,7 +126,7 @@ test_a_file_changes_on_its_way (void)
   grid_must (grid, "oak", "files", "share", "/tmp/numbers", NULL);
   grid_must (grid, "oak", "host", "set", "--upload", "200K", NULL);
   await_found (grid, "numbers", 14888896);
-  InfLabProcess *get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
+  g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 1);
   shell (grid, "oak", "printf X | dd of=numbers bs=1 seek=14000000 conv=notrunc status=none");
   grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);
@@ -146,7 +146,7 @@ test_a_killed_receiver_goes_on (void)
 
   share_numbers (grid);
   grid_must (grid, "oak", "host", "set", "--upload", "2M", "--monthly", "19M", NULL);
-  InfLabProcess *get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
+  g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 7 << 20);
   grid_must (grid, "oak", "host", "set", "--upload", "20K", NULL);
   grid_poll (script_succeeds, &half, GRID_TIMEOUT_MS, "a note of seven chunks");
@@ -190,11 +190,13 @@ test_a_receiver_is_asked (void)
   g_autoptr (Grid) grid = grid_start (2);
 
   shell (grid, "oak", "seq 2000000 > letter");
-  InfLabProcess *send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
+  g_autoptr (InfLabProcess) send
+      = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   grid_must (grid, "elm", "files", "cancel", "1", NULL);
   g_assert_cmpint (grid_await_exit (send), !=, 0);
 
+  inf_lab_process_free (send);
   send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   await_found (grid, "letter", -1);
@@ -206,6 +208,7 @@ test_a_receiver_is_asked (void)
   shell (grid, "elm", "seq 2000000 | cmp - ~/letter");
   grid_await_clean (grid);
 
+  inf_lab_process_free (send);
   send = grid_spawn (grid, "oak", "send", "send", "/tmp/letter", "elm", NULL);
   await_transfer (grid, "offered", 0);
   grid_signal_node (grid, "oak", SIGKILL);
@@ -267,7 +270,8 @@ test_a_host_gets_nothing_for_a_hash_alone (void)
   make_garbler (grid);
   shell (grid, "oak", "touch lie");
   shell (grid, "elm", "seq 1000000 > letter");
-  InfLabProcess *send = grid_spawn (grid, "elm", "send", "send", "/tmp/letter", "ash", NULL);
+  g_autoptr (InfLabProcess) send
+      = grid_spawn (grid, "elm", "send", "send", "/tmp/letter", "ash", NULL);
   grid_poll (has_transfer, &(Expected){ grid, "ash", "offered" }, GRID_TIMEOUT_MS, "an offer");
   grid_refused (grid, 125, "something other than", "elm", "run", "--wait", "--host", "oak", "--",
                 "/bin/sh", "-c", "seq 1000000 > loot", NULL);
@@ -310,7 +314,7 @@ test_two_fetch_from_each_other (void)
   g_autoptr (GridResult) added = grid_call (grid, "elm", "files", "add", "/tmp/others", NULL);
   g_autofree char *hash = g_strndup (added->out, 64);
   grid_must (grid, "oak", "host", "set", "--upload", "200K", NULL);
-  InfLabProcess *get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
+  g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 1);
   grid_must (grid, "oak", "files", "get", "--to", "/tmp/others", hash, NULL);
   grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);

@@ -195,7 +195,7 @@ test_machines_join_and_leave_under_load (void)
   g_autoptr (Grid) grid = grid_new (3);
 
   grid_found (grid, NULL);
-  InfLabProcess *writer = start_writing (grid, "oak");
+  g_autoptr (InfLabProcess) writer = start_writing (grid, "oak");
   await_writes (grid, "oak");
   grid_join (grid, "elm");
   grid_join (grid, "ash");
@@ -247,7 +247,7 @@ test_the_dead_are_replaced_under_load (void)
       grid_poll (is_listening, &whose, GRID_TIMEOUT_MS, "the node runs");
     }
   grid_found (grid, NULL);
-  InfLabProcess *writer = start_writing (grid, "oak");
+  g_autoptr (InfLabProcess) writer = start_writing (grid, "oak");
   for (guint i = 2; i <= 4; i++)
     grid_join (grid, grid_host (grid, i));
   for (guint i = 1; i <= 4; i++)
@@ -282,7 +282,7 @@ test_one_disk_is_full (void)
   grid_table_await (grid, "elm", 3);
   must_sh (grid, "elm", "dd if=/dev/zero of=$INFINITY_HOME/fill bs=4k; df $INFINITY_HOME");
 
-  InfLabProcess *writer = start_writing (grid, "oak");
+  g_autoptr (InfLabProcess) writer = start_writing (grid, "oak");
   await_writes (grid, "oak");
   await_writes (grid, "oak");
   grid_write (grid, "oak", "enough", "");

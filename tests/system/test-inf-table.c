@@ -98,9 +98,9 @@ test_one_of_two_writers_wins (void)
   for (guint i = 0; i < N_RACES; i++)
     {
       g_autofree char *key = g_strdup_printf ("user/%u", i);
-      InfLabProcess *elm
+      g_autoptr (InfLabProcess) elm
           = grid_spawn (grid, "elm", "put", "put", "--if-version", "0", key, "elm", NULL);
-      InfLabProcess *ash
+      g_autoptr (InfLabProcess) ash
           = grid_spawn (grid, "ash", "put", "put", "--if-version", "0", key, "ash", NULL);
       int elm_status = grid_await_exit (elm), ash_status = grid_await_exit (ash);
       g_assert_cmpint (elm_status + ash_status, ==, 1);

@@ -245,7 +245,6 @@ test_outputs_are_hashed_while_the_node_disconnects (Fixture *fixture, gconstpoin
     g_main_context_iteration (NULL, TRUE);
   g_autoptr (GBytes) reply = finish_call (&result, &error);
   g_assert_no_error (error);
-  inf_lease_outputs_init (&outputs);
   inf_lease_outputs_decode (&outputs, reply, &fixture->key, &error);
   g_assert_no_error (error);
   g_assert_cmpuint (outputs.files->files->len, ==, 1);

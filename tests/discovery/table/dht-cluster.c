@@ -63,7 +63,8 @@ typedef struct
   gboolean has_lost_disk;
   InfKeypair *keypair;
   DhtHistory *history;
-  GPtrArray *peeks; /* Peek, all that there were */
+  GPtrArray *peeks;  /* Peek, all that there were */
+  GPtrArray *wishes; /* of Wish; a node that is killed answers none */
   guint64 last_item;
   guint64 last_seen[N_KEYS];
   DhtRun *run;
@@ -387,7 +388,6 @@ on_done (const InfDhtOutcome *outcome, gpointer user_data)
   cluster->run->n_done += outcome->result <= INF_DHT_CONFLICT;
   cluster->run->n_refused += outcome->result == INF_DHT_NO_MAJORITY;
   cluster->run->n_unclear += outcome->result == INF_DHT_UNCLEAR;
-  g_free (wish);
 }
 
 typedef struct
@@ -401,7 +401,6 @@ static void
 peek_free (Peek *peek)
 {
   inf_dht_peek_clear (&peek->peek);
-  g_free (peek->wish);
   g_free (peek);
 }
 
@@ -459,6 +458,7 @@ make_wish (guint client)
   order.is_conditional = order.action != INF_DHT_GET && below (2) == 0;
   order.if_version = cluster->last_seen[key];
   wish = g_new0 (Wish, 1);
+  g_ptr_array_add (cluster->wishes, wish);
   wish->key = key;
   wish->event = dht_history_add (cluster->history, order.key, order.action, cluster->now_us);
   wish->event->is_conditional = order.is_conditional;
@@ -695,6 +695,7 @@ dht_cluster_run (guint64 seed, gint64 length_us, const DhtFaults *faults, DhtRun
   self.events = inf_event_queue_new ();
   self.history = dht_history_new ();
   self.peeks = g_ptr_array_new_with_free_func ((GDestroyNotify)peek_free);
+  self.wishes = g_ptr_array_new_with_free_func (g_free);
   self.keypair = inf_keypair_from_seed (seed_bytes);
   for (guint i = 0; i < N_NODES; i++)
     {
@@ -733,6 +734,7 @@ dht_cluster_run (guint64 seed, gint64 length_us, const DhtFaults *faults, DhtRun
     }
   inf_event_queue_free (self.events);
   g_ptr_array_unref (self.peeks);
+  g_ptr_array_unref (self.wishes);
   dht_history_free (self.history);
   inf_keypair_unref (self.keypair);
 }

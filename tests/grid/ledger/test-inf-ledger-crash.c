@@ -136,7 +136,7 @@ run_script (char **words)
         if (write (done_fd, "", 1) != 1)
           return 5;
     }
-  return 0;
+  _exit (0); /* with the ledger open, as after a crash */
 }
 
 /* Returns: whether the process was killed; @ret_done: how many steps returned before */
