@@ -384,7 +384,7 @@ has_match (const InfManifest *manifest, const char *pattern)
       if (inf_job_pattern_matches (pattern, slash ? slash + 1 : path))
         return TRUE;
     }
-  return FALSE;
+  return manifest->n_missing > 0; /* it may be among those, which is told */
 }
 
 /* Returns: (transfer full) (nullable): what the submitter should know of the result */

@@ -55,7 +55,8 @@ check_script (const char *path, GError **error)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                  "%s has Windows line endings: convert it with dos2unix", path);
   else if (is_script
-           && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job)/|[^/])", interpreter, 0, 0))
+           && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job|etc/alternatives)/|[^/])",
+                                     interpreter, 0, 0))
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                  "%s needs %s, but a job sees the hosts' programs below /usr alone", path,
                  interpreter);
