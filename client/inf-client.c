@@ -169,7 +169,13 @@ inf_client_connect_running (GError **error)
   client = connect_to_socket (path, &reason);
   if (client)
     return client;
-  if (inf_error_is_not_found (reason))
+  /* Only root and the service's user can look there. */
+  if (!g_str_has_prefix (path, INF_PATHS_SYSTEM_STATE_DIR) && inf_error_is_not_found (reason)
+      && g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                         "no node of this user runs; the system's answers to: sudo -u infinity "
+                         "INFINITY_HOME=" INF_PATHS_SYSTEM_STATE_DIR " infinity …");
+  else if (inf_error_is_not_found (reason))
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "Infinity is not running; “%s” starts it",
                  inf_paths_is_systems_node () ? "sudo systemctl start infinity"
                                               : "infinity daemon start");

@@ -32,7 +32,7 @@ inf_paths_is_systems_node (void)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
 
-  return g_str_equal (state_dir, "/var/lib/infinity")
+  return g_str_equal (state_dir, INF_PATHS_SYSTEM_STATE_DIR)
          && g_file_test ("/run/systemd/system", G_FILE_TEST_IS_DIR);
 }
 

@@ -4,6 +4,8 @@
 
 G_BEGIN_DECLS
 
+#define INF_PATHS_SYSTEM_STATE_DIR "/var/lib/infinity"
+
 char *inf_paths_state_dir (void);
 gboolean inf_paths_is_systems_node (void);
 char *inf_paths_socket (const char *state_dir);

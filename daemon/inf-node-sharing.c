@@ -107,7 +107,8 @@ inf_node_apply_limits (InfNode *self)
 {
   inf_suspend_inhibitor_set (self->inhibitor,
                              self->settings.inhibits_suspend && count_leases (self) > 0);
-  inf_owner_set_lends (self->owner, self->session && self->settings.hosting && !self->obstacle);
+  inf_owner_set_lends (self->owner, self->session && !inf_session_is_disowned (self->session)
+                                        && self->settings.hosting && !self->obstacle);
 }
 
 static const char *

@@ -312,6 +312,8 @@ inf_node_open_session (InfNode *self, GError **error)
   g_signal_connect_object (session, "peer-changed", G_CALLBACK (forward_peer_changed), self, 0);
   g_signal_connect_object (session, "peer-gone", G_CALLBACK (forward_peer_gone), self, 0);
   g_signal_connect_object (session, "capacity-changed", G_CALLBACK (forward_capacity), self, 0);
+  g_signal_connect_object (session, "disowned", G_CALLBACK (inf_node_apply_limits), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (session, "disowned", G_CALLBACK (inf_node_update_state), self,
                            G_CONNECT_SWAPPED);
   self->session = g_steal_pointer (&session);

@@ -134,3 +134,10 @@ inf_machine_claim_hold (InfMachineClaim *claim)
     return FALSE;
   return claim->fd >= 0 || take (claim, USERS_NAME) || ask_holder (USERS_NAME) == getuid ();
 }
+
+/* Returns: whether it hears when another node wants the machine; if not, it has to look */
+gboolean
+inf_machine_claim_can_be_asked (const InfMachineClaim *claim)
+{
+  return claim->fd >= 0;
+}

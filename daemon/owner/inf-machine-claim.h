@@ -18,6 +18,7 @@ InfMachineClaim *inf_machine_claim_new (gboolean is_systems, InfMachineClaimFunc
                                         gpointer user_data);
 void inf_machine_claim_free (InfMachineClaim *claim);
 gboolean inf_machine_claim_hold (InfMachineClaim *claim);
+gboolean inf_machine_claim_can_be_asked (const InfMachineClaim *claim);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMachineClaim, inf_machine_claim_free)
 

@@ -91,7 +91,8 @@ needs_timer (const InfOwner *self)
 {
   const InfOwnerRules *rules = &self->rules;
 
-  return self->verdict.reason == INF_OWNER_LENT_BY_ANOTHER || rules->n_hours > 0
+  return self->verdict.reason == INF_OWNER_LENT_BY_ANOTHER
+         || (self->claim && !inf_machine_claim_can_be_asked (self->claim)) || rules->n_hours > 0
          || rules->idle_minutes > 0 || rules->mains_only || rules->busy_percent > 0
          || rules->traffic.month_bytes > 0
          || (rules->snoozed_until_unix_us > 0

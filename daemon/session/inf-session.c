@@ -214,10 +214,15 @@ ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
 static void
 on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
-  if (inf_gossip_hears_others (gossip))
-    INF_SESSION (user_data)->is_disowned = FALSE;
-  else
-    ask_whether_disowned (user_data, gossip, id);
+  InfSession *self = user_data;
+
+  if (!inf_gossip_hears_others (gossip))
+    ask_whether_disowned (self, gossip, id);
+  else if (self->is_disowned)
+    {
+      self->is_disowned = FALSE;
+      g_signal_emit_by_name (self, "disowned");
+    }
   g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
 }
 
@@ -226,6 +231,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
  * @session: a started session
  *
  * Returns: whether no member answers, and the last one turned this node away; `disowned` tells
+ *   of each change
  */
 gboolean
 inf_session_is_disowned (InfSession *session)

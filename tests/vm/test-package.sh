@@ -63,6 +63,14 @@ lends_once() {
     says 'Takes jobs:? +yes' system_node status && says 'Port 7848 is in use' system_node status
 }
 
+follows_its_file() {
+  printf '[rules]\nbusy-percent=99\n' | sudo tee --append /etc/infinity/defaults.ini >&2
+  restart_says '"busy-percent" *: *99' && system_node host set --busy-percent 0 && restart_says '"busy-percent" *: *0' &&
+    says 'sudo -u infinity INFINITY_HOME' sudo infinity status
+}
+
+restart_says() { sudo systemctl restart infinity && wait_for 60 says "$1" system_node host show --json; }
+
 binds_users() { system_node host pause && says lent-by-another infinity host start && system_node host resume; }
 
 takes_over() {
@@ -95,7 +103,7 @@ purges() {
     ! sudo find /etc /usr /var/lib -xdev -iname '*infinity*' | grep . >&2
 }
 
-echo 1..11
+echo 1..12
 check "it installs, and starts nothing" installs
 check "a newcomer founds a grid and gets a sum" adds_up
 check "the user's unit says why it can't start beside that node, once" yields_to_a_running_node
@@ -104,6 +112,7 @@ check "the machine joins by files, with their name and rules and without a grant
 check "the user's node gives way to the system's, and says so" lends_once
 check "it does so too while that one pauses" binds_users
 check "it lends the machine when that one is stopped, which no command undoes" takes_over
+check "the system's node takes defaults.ini again when it has changed, and only then" follows_its_file
 check "a job outlives an upgrade" upgrades_during_a_job
 check "both nodes then restart as the new version" restarts_as_new
 check "a purge ends the nodes, and leaves only what is in homes" purges
