@@ -116,7 +116,7 @@ main (int argc, char **argv)
   /* in all, and without reading and parsing the input */
   printf ("elapsed_s %.4f computed_s %.4f integers %zu\n", now_s () - started_s, now_s () - read_s,
           n);
-  /* Freeing would be timed as part of the reference. */
+  /* Nothing is freed, which would only take time; so no search for leaks either. */
   fflush (stdout);
   _Exit (0);
 }

@@ -16,8 +16,7 @@ struct _InfChatStore
   GThreadPool *thread; /* one, which does Work in order: what was said before is there when read */
   InfDb *db;           /* the thread's, as is: */
   gboolean is_failing;
-  GPtrArray *rooms; /* of Room: what the table of that name has, the one that was put last at
-                       the end */
+  GPtrArray *rooms; /* of Room: what the table of that name has, the latest last */
   guint n_added;
 };
 
@@ -55,6 +54,9 @@ static const char *const versions[]
         "  PRIMARY KEY (room, author, written)) STRICT;"
         "CREATE INDEX entries_by_number ON entries (room, number, size, verb);"
         "CREATE INDEX entries_by_time ON entries (room, time);",
+        /* servers that missed each other's entries give the same numbers: the time orders them */
+        "DROP INDEX entries_by_number; DROP INDEX entries_by_time;"
+        "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);",
         NULL };
 
 static const InfDbSchema schema
