@@ -1,5 +1,6 @@
 """Runs a task under mpiexec in a directory of its own, for the tests beside this file."""
 
+import atexit
 import os
 import subprocess
 import sys
@@ -9,8 +10,11 @@ import unittest
 
 sys.set_int_max_str_digits(0)
 BUILD_DIR = os.environ["INFINITY_TEST_ROOT"]
+# An mpiexec that ends removes the directory below /tmp in which another test's is about to make its own.
+SCRATCH = tempfile.TemporaryDirectory(prefix="inf-mpi-")
+atexit.register(SCRATCH.cleanup)
 # Open MPI keeps memory until the end; leaks of the tasks show in the unit tests.
-ENVIRONMENT = dict(os.environ, ASAN_OPTIONS="detect_leaks=0")
+ENVIRONMENT = dict(os.environ, ASAN_OPTIONS="detect_leaks=0", TMPDIR=SCRATCH.name)
 # Once a rank has failed, mpiexec would wait for a second before it looks whether the others are gone.
 QUICK_ENVIRONMENT = dict(ENVIRONMENT, OMPI_MCA_odls_base_sigkill_timeout="0")
 
