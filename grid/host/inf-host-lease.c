@@ -415,6 +415,13 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
 {
   gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
 
+  /* A program that has just ended by itself is not spoilt, though its client has not said so yet.
+   */
+  if (lease->state == INF_HOST_LEASE_RUNNING && lease->channels->len == 0)
+    {
+      inf_host_lease_end_async (lease, NULL, callback, user_data);
+      return;
+    }
   if (!lease->sandbox || lease->is_stopping || lease->state >= INF_HOST_LEASE_STOPPED)
     {
       inf_host_lease_end_async (lease, reason, callback, user_data);

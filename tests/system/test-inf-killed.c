@@ -136,6 +136,28 @@ test_host_stopped_while_collecting (void)
   start_host_again ("elm");
 }
 
+static gboolean
+has_no_program (gpointer unused)
+{
+  return lab_fixture_sh (grid->lab, "elm", "pgrep -x bwrap", NULL) != 0;
+}
+
+/* The owner comes after the program's end, but before its client. */
+static void
+test_host_taken_back_after_the_end (void)
+{
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "/usr/bin/sleep", "2", NULL);
+
+  grid_await_state (grid, "oak", job, "running");
+  grid_signal_node (grid, "oak", SIGSTOP);
+  grid_poll (has_no_program, NULL, GRID_TIMEOUT_MS, "the program ends");
+  grid_must (grid, "elm", "host", "pause", "--stop", NULL);
+  grid_signal_node (grid, "oak", SIGCONT);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_must (grid, "elm", "host", "resume", NULL);
+  grid_await_clean (grid);
+}
+
 /* It is not taken for dead, and what the program saved comes home. */
 static void
 test_host_stopped_while_running (void)
@@ -163,6 +185,7 @@ add_tests (void)
   g_test_add_func ("/killed/collecting", test_collecting);
   g_test_add_func ("/killed/stopped-while-queued", test_stopped_while_queued);
   g_test_add_func ("/killed/stopped-while-running", test_stopped_while_running);
+  g_test_add_func ("/killed/host-taken-back-after-the-end", test_host_taken_back_after_the_end);
   g_test_add_func ("/killed/host-stopped-while-collecting", test_host_stopped_while_collecting);
   g_test_add_func ("/killed/host-stopped-while-running", test_host_stopped_while_running);
 }
