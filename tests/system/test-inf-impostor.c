@@ -187,6 +187,11 @@ start_liar (Grid *grid, const char *host)
 
   grid_signal_node (grid, host, SIGKILL);
   grid_await_node_gone (grid, host);
+  /* Its port is free only when the last of its threads has gone too. */
+  g_assert_cmpint (lab_fixture_sh (grid->lab, host,
+                                   "while ss -Hlun sport = :" PORT " | grep -q .; do :; done",
+                                   NULL),
+                   ==, 0);
   return start_program (grid, host, argv, -1);
 }
 
