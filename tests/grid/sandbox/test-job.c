@@ -83,7 +83,8 @@ write_all (int fd, const char *data, gssize size)
 {
   while (size > 0)
     {
-      gssize n = write (fd, data, size);
+      /* A process may end while something is under way to it. */
+      gssize n = send (fd, data, size, MSG_NOSIGNAL);
 
       if (n < 0 && errno == EAGAIN)
         {
