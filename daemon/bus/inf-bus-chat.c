@@ -1,6 +1,7 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "common/inf-error.h"
+#include "grid/chat/inf-chat-event.h"
 #include "grid/chat/inf-chat-visit.h"
 #include "inf-dbus.h"
 
@@ -282,7 +283,7 @@ on_search_done (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_variant_builder_init (&events, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < entries->len; i++)
-    g_variant_builder_add_value (&events, inf_chat_describe_entry (entries->pdata[i], own));
+    g_variant_builder_add_value (&events, inf_chat_event_new_found (entries->pdata[i], own));
   inf_dbus_chat1_complete_search (call->skeleton, call->invocation,
                                   g_variant_builder_end (&events));
 }

@@ -11,8 +11,7 @@
  *
  *   connect ──CHALLENGE──▶ ASKED ──ENTER──▶ IN ──disconnect──▶ LOST ──not back in time──▶ gone
  *                            │               │
- *                            └──── wrong ────┴── GOODBYE of either ──▶ SENT AWAY ──disconnect──▶
- * gone
+ *                            └──── wrong ────┴── a GOODBYE ──▶ SENT AWAY ───disconnect────▶ gone
  *
  * A member may have several. The others are told of the first that comes and the last that goes,
  * and nothing of one that is lost and comes back by another way. */
@@ -68,11 +67,10 @@ struct _InfChatRoom
   gsize recent_bytes;
   guint64 last_number;
   gint64 last_unix_us;
-  GHashTable *mutings;  /* InfPeerId → InfChatEntry: the last order to mute or unmute */
-  GHashTable *removals; /* the same, to remove or readmit */
-  GHashTable *paces;    /* InfPeerId → InfChatPace: leaving and coming back gains nothing */
-  GHashTable *banned;   /* InfPeerId → gint64: until when */
-  GQueue actions;       /* of InfChatAction */
+  InfChatOrders *orders;
+  GHashTable *paces;  /* InfPeerId → InfChatPace: leaving and coming back gains nothing */
+  GHashTable *banned; /* InfPeerId → gint64: until when */
+  GQueue actions;     /* of InfChatAction */
 };
 
 const char *
@@ -150,64 +148,6 @@ remember (InfChatRoom *room, InfChatEntry *entry)
     }
 }
 
-static GHashTable *
-get_orders (const InfChatRoom *room, InfChatVerb verb)
-{
-  return verb == INF_CHAT_MUTED || verb == INF_CHAT_UNMUTED ? room->mutings : room->removals;
-}
-
-/* By the founder's own count, as servers that missed each other's entries number them anew. */
-static gboolean
-is_latest_order (const InfChatRoom *room, const InfChatMessage *message)
-{
-  if (message->verb == INF_CHAT_SAID)
-    return FALSE;
-  const InfChatEntry *held
-      = g_hash_table_lookup (get_orders (room, message->verb), &message->subject);
-  return !held || held->message->number < message->number;
-}
-
-/* What the founder has ordered holds over restarts and on whatever node serves the room, as it is
- * read from the history. */
-static void
-obey (InfChatRoom *room, InfChatEntry *entry)
-{
-  if (is_latest_order (room, entry->message))
-    g_hash_table_replace (get_orders (room, entry->message->verb), &entry->message->subject,
-                          inf_chat_entry_ref (entry));
-}
-
-/* Returns: (transfer container) (element-type InfChatEntry): the founder's orders that hold */
-GList *
-inf_chat_room_list_orders (const InfChatRoom *room)
-{
-  return g_list_concat (g_hash_table_get_values (room->mutings),
-                        g_hash_table_get_values (room->removals));
-}
-
-static gboolean
-is_muted (const InfChatRoom *room, const InfPeerId *peer)
-{
-  const InfChatEntry *order = g_hash_table_lookup (room->mutings, peer);
-
-  return order && order->message->verb == INF_CHAT_MUTED;
-}
-
-static gboolean
-is_removed (const InfChatRoom *room, const InfPeerId *peer)
-{
-  const InfChatEntry *order = g_hash_table_lookup (room->removals, peer);
-
-  return order && order->message->verb == INF_CHAT_REMOVED;
-}
-
-/* Returns: whether the founder has neither muted nor removed @peer */
-gboolean
-inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *peer)
-{
-  return !is_muted (room, peer) && !is_removed (room, peer);
-}
-
 /**
  * inf_chat_room_new:
  * @charter: the room
@@ -225,16 +165,13 @@ inf_chat_room_new (InfChatCharter *charter, InfMembership *membership, GPtrArray
   room->charter = inf_chat_charter_ref (charter);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
-  room->mutings = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
-                                         (GDestroyNotify)inf_chat_entry_unref);
-  room->removals = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
-                                          (GDestroyNotify)inf_chat_entry_unref);
+  room->orders = inf_chat_orders_new ();
   room->paces = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   room->banned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   for (guint i = 0; history && i < history->len; i++)
     {
       InfChatEntry *entry = history->pdata[i];
-      obey (room, entry);
+      inf_chat_orders_take (room->orders, entry);
       remember (room, entry);
       room->last_number = MAX (room->last_number, entry->number);
       room->last_unix_us = MAX (room->last_unix_us, entry->time_unix_us);
@@ -250,8 +187,7 @@ inf_chat_room_free (InfChatRoom *room)
   g_ptr_array_unref (room->guests);
   g_queue_clear_full (&room->recent, (GDestroyNotify)inf_chat_entry_unref);
   g_queue_clear_full (&room->actions, action_free);
-  g_hash_table_unref (room->mutings);
-  g_hash_table_unref (room->removals);
+  inf_chat_orders_free (room->orders);
   g_hash_table_unref (room->paces);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
@@ -304,6 +240,12 @@ gboolean
 inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer)
 {
   return count_visits (room, peer) > 0;
+}
+
+const InfChatOrders *
+inf_chat_room_get_orders (const InfChatRoom *room)
+{
+  return room->orders;
 }
 
 /* Presence */
@@ -467,7 +409,7 @@ identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 no
     return NULL;
   if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the certificate is somebody else's");
-  else if (is_removed (room, &guest->peer))
+  else if (inf_chat_orders_is_removed (room->orders, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has removed you");
   else
     return g_steal_pointer (&certificate);
@@ -514,7 +456,7 @@ tell_people (InfChatRoom *room, const Guest *newcomer)
 static void
 tell_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
-  g_autoptr (GList) orders = inf_chat_room_list_orders (room);
+  g_autoptr (GList) orders = inf_chat_orders_list (room->orders);
 
   for (GList *link = orders; link; link = link->next)
     {
@@ -559,7 +501,8 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   guest->state = IN;
   tell_history (room, guest, answer.after);
   tell_people (room, guest);
-  send_frame (room, guest, INF_CHAT_WELCOME, g_variant_new ("(b)", !is_muted (room, &guest->peer)));
+  send_frame (room, guest, INF_CHAT_WELCOME,
+              g_variant_new ("(b)", !inf_chat_orders_is_muted (room->orders, &guest->peer)));
   if (was_here && !former)
     return;
   g_autoptr (GBytes) news = inf_chat_frame_encode (INF_CHAT_PERSON, describe_person (guest, TRUE));
@@ -603,7 +546,7 @@ may_say (const InfChatRoom *room, const Guest *guest, const InfChatMessage *mess
   if (memcmp (message->room, room->charter->id, sizeof message->room) != 0
       || !inf_peer_id_equal (&message->author_id, &guest->peer) || message->verb == INF_CHAT_TOLD)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
-  else if (message->verb == INF_CHAT_SAID && is_muted (room, &guest->peer))
+  else if (message->verb == INF_CHAT_SAID && inf_chat_orders_is_muted (room->orders, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has muted you");
   else if (message->verb != INF_CHAT_SAID && !inf_peer_id_equal (&guest->peer, founder))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
@@ -648,8 +591,9 @@ add_entry (InfChatRoom *room, InfChatEntry *entry)
   remember (room, entry);
   send_to_all (room, NULL, entry->frame);
   add_action (room, 0, NULL, entry);
-  obey (room, entry);
-  if (entry->message->verb == INF_CHAT_REMOVED && is_removed (room, &entry->message->subject))
+  inf_chat_orders_take (room->orders, entry);
+  if (entry->message->verb == INF_CHAT_REMOVED
+      && inf_chat_orders_is_removed (room->orders, &entry->message->subject))
     send_away_all_of (room, &entry->message->subject);
   tell_reached (room);
 }
@@ -677,7 +621,7 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
 gboolean
 inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_unix_us)
 {
-  if (!is_latest_order (room, order->message))
+  if (!inf_chat_orders_is_news (room->orders, order->message))
     return FALSE;
   g_autoptr (InfChatEntry) entry = make_entry (
       room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_unix_us);
@@ -766,7 +710,7 @@ static void
 type (InfChatRoom *room, Guest *guest, gint64 now_unix_us)
 {
   if (ABS (now_unix_us - guest->typed_unix_us) < TYPING_INTERVAL_US
-      || is_muted (room, &guest->peer))
+      || inf_chat_orders_is_muted (room->orders, &guest->peer))
     return;
   guest->typed_unix_us = now_unix_us;
   g_autoptr (GBytes) frame = inf_chat_frame_encode (

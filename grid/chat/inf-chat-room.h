@@ -2,7 +2,7 @@
 
 #include "discovery/identity/inf-membership.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/chat/inf-chat-message.h"
+#include "grid/chat/inf-chat-orders.h"
 
 #include <glib.h>
 
@@ -31,7 +31,7 @@ const char *inf_chat_way_to_text (InfChatWay way);
 
 /**
  * InfChatAttendee:
- * @author: the member's certificate
+ * @certificate: the member's
  * @way: how it came, the last time
  * @since_unix_us: since when it is there
  */
@@ -84,8 +84,7 @@ void inf_chat_room_expire (InfChatRoom *room, gint64 now_unix_us);
 gboolean inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action);
 
 gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);
-gboolean inf_chat_room_is_in_good_standing (const InfChatRoom *room, const InfPeerId *peer);
-GList *inf_chat_room_list_orders (const InfChatRoom *room);
+const InfChatOrders *inf_chat_room_get_orders (const InfChatRoom *room);
 GArray *inf_chat_room_list_people (const InfChatRoom *room);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)

@@ -2,6 +2,7 @@
 
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-answer.h"
+#include "grid/chat/inf-chat-event.h"
 #include "grid/chat/inf-chat-outbox.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-people.h"
@@ -147,89 +148,20 @@ get_grid (InfChatVisit *self)
   return inf_membership_get_grid (inf_chat_get_membership (self->chat));
 }
 
-/* Events */
-
+/* @event: (transfer floating) */
 static void
-emit_event (InfChatVisit *self, GVariantDict *event)
+emit (InfChatVisit *self, GVariant *event)
 {
-  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_dict_end (event));
+  g_autoptr (GVariant) value = g_variant_ref_sink (event);
 
   g_signal_emit (self, signals[SIGNAL_EVENT], 0, value);
 }
 
-static void
-emit_text (InfChatVisit *self, const char *kind, const char *key, const char *text)
+/* Returns: (transfer full) (nullable): what gossip knows of @peer */
+static InfPeerInfo *
+look_up (InfChatVisit *self, const InfPeerId *peer)
 {
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
-
-  g_variant_dict_insert (&event, "event", "s", kind);
-  g_variant_dict_insert (&event, key, "s", text);
-  emit_event (self, &event);
-}
-
-static void
-emit_refusal (InfChatVisit *self, const InfChatMessage *message, const char *why)
-{
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
-
-  g_variant_dict_insert (&event, "event", "s", "refused");
-  g_variant_dict_insert (&event, "text", "s", message->text);
-  g_variant_dict_insert (&event, "why", "s", why);
-  emit_event (self, &event);
-}
-
-static void
-emit_member (InfChatVisit *self, const char *kind, const InfChatMember *member)
-{
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
-  g_autofree char *id = inf_peer_id_to_text (&member->id);
-
-  g_variant_dict_insert (&event, "event", "s", kind);
-  g_variant_dict_insert (&event, "name", "s", member->name);
-  g_variant_dict_insert (&event, "id", "s", id);
-  g_variant_dict_insert (&event, "own", "b", inf_peer_id_equal (&member->id, own_id (self)));
-  emit_event (self, &event);
-}
-
-static void
-describe_message (GVariantDict *event, const InfChatMessage *message, const InfPeerId *own)
-{
-  g_autofree char *author = inf_peer_id_to_text (&message->author_id);
-
-  g_variant_dict_insert (event, "event", "s", inf_chat_verb_to_text (message->verb));
-  g_variant_dict_insert (event, "id", "s", author);
-  g_variant_dict_insert (event, "own", "b", inf_peer_id_equal (&message->author_id, own));
-  g_variant_dict_insert (event, "text", "s", message->text);
-}
-
-static void
-describe_entry (GVariantDict *event, const InfChatEntry *entry, const InfPeerId *own)
-{
-  describe_message (event, entry->message, own);
-  g_variant_dict_insert (event, "name", "s", inf_certificate_get_name (entry->author));
-  g_variant_dict_insert (event, "number", "t", entry->number);
-  g_variant_dict_insert (event, "time-unix", "x", entry->time_unix_us);
-  if (entry->message->verb != INF_CHAT_SAID)
-    {
-      g_autofree char *subject = inf_peer_id_to_short (&entry->message->subject);
-      g_variant_dict_insert (event, "whom", "s", subject);
-    }
-}
-
-/**
- * inf_chat_describe_entry:
- * @entry: a verified entry
- * @own: who asks
- *
- * Returns: (transfer floating): as an event of Chat1
- */
-GVariant *
-inf_chat_describe_entry (const InfChatEntry *entry, const InfPeerId *own)
-{
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
-
-  describe_entry (&event, entry, own);
-  return g_variant_dict_end (&event);
+  return inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, peer);
 }
 
 /* The end */
@@ -264,7 +196,7 @@ static void
 end_with_reason (InfChatVisit *self, const char *why)
 {
   end_visit (self);
-  emit_text (self, "closed", "text", why);
+  emit (self, inf_chat_event_new_closed (why));
 }
 
 static void
@@ -358,7 +290,7 @@ show_member (InfChatVisit *self, const InfChatMember *member)
 
   inf_chat_people_put (self->people, &member->id, member->name, member->since_unix_us);
   if (is_new)
-    emit_member (self, "here", member);
+    emit (self, inf_chat_event_new_here (member, own_id (self)));
 }
 
 static void
@@ -368,7 +300,7 @@ show_gone (InfChatVisit *self, const InfPeerId *id)
 
   if (!member)
     return;
-  emit_member (self, "gone", member);
+  emit (self, inf_chat_event_new_gone (member, own_id (self)));
   inf_chat_people_remove (self->people, id);
 }
 
@@ -387,24 +319,6 @@ on_absence_over (gpointer user_data)
         show_gone (self, &id);
     }
   return G_SOURCE_REMOVE;
-}
-
-static void
-emit_entered (Line *line, gboolean may_write)
-{
-  InfChatVisit *self = line->visit;
-  g_autoptr (InfPeerInfo) server = inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip,
-                                                      inf_endpoint_get_peer_id (line->server));
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
-
-  g_variant_dict_insert (&event, "event", "s", "entered");
-  g_variant_dict_insert (&event, "room", "s", self->charter->name);
-  g_variant_dict_insert (&event, "server", "s", server ? server->name : "");
-  g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (line->way));
-  g_variant_dict_insert (&event, "founder", "b",
-                         inf_peer_id_equal (&self->charter->founder_id, own_id (self)));
-  g_variant_dict_insert (&event, "muted", "b", !may_write);
-  emit_event (self, &event);
 }
 
 static void
@@ -434,12 +348,16 @@ come_in (Line *line, GVariant *body)
   g_clear_handle_id (&self->timer, g_source_remove);
   inf_chat_store_put_room (inf_chat_get_store (self->chat), self->charter,
                            inf_peer_id_equal (&self->last_server, own_id (self)));
-  if (!is_back)
-    inf_chat_hand_over_orders (self->chat, self->charter, &self->last_server);
   if (is_back)
-    emit_text (self, "way", "way", inf_chat_way_to_text (line->way));
+    emit (self, inf_chat_event_new_way (line->way));
   else
-    emit_entered (line, may_write);
+    {
+      g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
+
+      inf_chat_hand_over_orders (self->chat, self->charter, &self->last_server);
+      emit (self, inf_chat_event_new_entered (self->charter, server ? server->name : "", line->way,
+                                              self->is_muted, own_id (self)));
+    }
   for (guint i = 0; i < members->len; i++)
     show_member (self, members->pdata[i]);
   if (!self->absence_timer)
@@ -479,16 +397,17 @@ tell_reached (gpointer user_data)
 }
 
 static void
-note_order (InfChatVisit *self, const InfChatMessage *order, GVariantDict *event)
+show_entry (InfChatVisit *self, const InfChatEntry *entry)
 {
+  const InfChatMessage *message = entry->message;
   g_autoptr (InfPeerInfo) subject
-      = inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, &order->subject);
+      = message->verb != INF_CHAT_SAID ? look_up (self, &message->subject) : NULL;
 
-  if (subject)
-    g_variant_dict_insert (event, "whom-name", "s", subject->name);
-  if (inf_peer_id_equal (&order->subject, own_id (self))
-      && (order->verb == INF_CHAT_MUTED || order->verb == INF_CHAT_UNMUTED))
-    self->is_muted = order->verb == INF_CHAT_MUTED;
+  if ((message->verb == INF_CHAT_MUTED || message->verb == INF_CHAT_UNMUTED)
+      && inf_peer_id_equal (&message->subject, own_id (self)))
+    self->is_muted = message->verb == INF_CHAT_MUTED;
+  emit (self, inf_chat_event_new_entry (entry, subject ? subject->name : NULL, !self->was_in,
+                                        own_id (self)));
 }
 
 static gboolean
@@ -496,7 +415,6 @@ take_entry (Line *line, GBytes *frame, GError **error)
 {
   InfChatVisit *self = line->visit;
   g_autoptr (InfChatEntry) entry = inf_chat_entry_parse (frame, error);
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
 
   if (!entry)
     return FALSE;
@@ -526,11 +444,7 @@ take_entry (Line *line, GBytes *frame, GError **error)
       self->last_said = MAX (self->last_said, entry->message->number);
     }
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
-  describe_entry (&event, entry, own_id (self));
-  if (entry->message->verb != INF_CHAT_SAID)
-    note_order (self, entry->message, &event);
-  g_variant_dict_insert (&event, "history", "b", !self->was_in);
-  emit_event (self, &event);
+  show_entry (self, entry);
   return TRUE;
 }
 
@@ -580,19 +494,16 @@ take_typing (Line *line, GVariant *body)
   if (inf_peer_id_from_variant (field, &id))
     member = inf_chat_people_get (line->people, &id);
   if (member)
-    emit_member (line->visit, "typing", member);
+    emit (line->visit, inf_chat_event_new_typing (member, own_id (line->visit)));
 }
 
 static void
 take_reached (InfChatVisit *self, GVariant *body)
 {
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
   guint64 number;
 
   g_variant_get (body, "(t)", &number);
-  g_variant_dict_insert (&event, "event", "s", "reached");
-  g_variant_dict_insert (&event, "number", "t", number);
-  emit_event (self, &event);
+  emit (self, inf_chat_event_new_reached (number));
 }
 
 static void
@@ -604,7 +515,7 @@ take_refusal (InfChatVisit *self, GVariant *body)
   g_variant_get (body, "(t&s)", &number, &why);
   g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, number);
   if (message)
-    emit_refusal (self, message, why);
+    emit (self, inf_chat_event_new_refused (message, why));
 }
 
 /* Lines come and go */
@@ -685,7 +596,7 @@ lose (InfChatVisit *self)
     {
       self->is_lost = TRUE;
       self->lost_us = self->turns_begin_us = g_get_monotonic_time ();
-      emit_text (self, "lost", "text", "the room's server is gone; looking for the room");
+      emit (self, inf_chat_event_new_lost ());
     }
   self->timer = g_timeout_add (was_in ? 0 : LOOK_AGAIN_MS, look_again, self);
 }
@@ -871,8 +782,7 @@ on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 is_own_turn (InfChatVisit *self, gboolean is_sure)
 {
-  g_autoptr (InfPeerInfo) server
-      = inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, &self->last_server);
+  g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
   guint n_before = inf_chat_people_count_before (self->people, own_id (self), &self->last_server);
   gint64 now_us = g_get_monotonic_time ();
 
@@ -962,7 +872,6 @@ static gboolean
 on_told (const InfChatMessage *message, gpointer user_data)
 {
   InfChatVisit *self = user_data;
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
 
   if (!message)
     {
@@ -974,10 +883,7 @@ on_told (const InfChatMessage *message, gpointer user_data)
   const InfChatMember *member = inf_chat_people_get (self->people, &message->author_id);
   if (!member || memcmp (message->room, self->charter->id, sizeof message->room) != 0)
     return FALSE;
-  describe_message (&event, message, own_id (self));
-  g_variant_dict_insert (&event, "name", "s", member->name);
-  g_variant_dict_insert (&event, "time-unix", "x", g_get_real_time ());
-  emit_event (self, &event);
+  emit (self, inf_chat_event_new_told_by (message, member->name, own_id (self)));
   return TRUE;
 }
 
@@ -1029,21 +935,14 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfChatMessage) message = telling->message;
   g_autofree char *name = telling->name;
   g_autoptr (GError) error = NULL;
-  g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
   InfChatWay way;
 
   if (!self->chat)
     return;
-  if (!inf_chat_direct_send_finish (result, &way, &error))
-    {
-      emit_refusal (self, message, error->message);
-      return;
-    }
-  describe_message (&event, message, own_id (self));
-  g_variant_dict_insert (&event, "whom", "s", name);
-  g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (way));
-  g_variant_dict_insert (&event, "time-unix", "x", g_get_real_time ());
-  emit_event (self, &event);
+  if (inf_chat_direct_send_finish (result, &way, &error))
+    emit (self, inf_chat_event_new_told_to (message, name, way));
+  else
+    emit (self, inf_chat_event_new_refused (message, error->message));
 }
 
 static void

@@ -25,6 +25,4 @@ gboolean inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *
                              const char *text, GError **error);
 void inf_chat_visit_type (InfChatVisit *visit);
 
-GVariant *inf_chat_describe_entry (const InfChatEntry *entry, const InfPeerId *own);
-
 G_END_DECLS

@@ -50,7 +50,7 @@ send_orders (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, to);
   g_autoptr (InfEndpoint) server
       = info ? inf_endpoint_new (to, (const char *const *)info->addresses) : NULL;
-  g_autoptr (GList) orders = inf_chat_room_list_orders (room);
+  g_autoptr (GList) orders = inf_chat_orders_list (inf_chat_room_get_orders (room));
 
   for (GList *link = orders; server && link; link = link->next)
     inf_links_call_async (chat->context->links, server, METHOD_ORDER,
@@ -116,10 +116,11 @@ describe_rooms (InfChat *chat)
 static gboolean
 gives_way (const InfChatRoom *room, const InfChatPlace *own, const InfChatPlace *their)
 {
+  const InfChatOrders *orders = inf_chat_room_get_orders (room);
   gboolean is_fit
-      = inf_chat_room_is_in_good_standing (room, inf_endpoint_get_peer_id (own->server));
+      = inf_chat_orders_is_in_good_standing (orders, inf_endpoint_get_peer_id (own->server));
   gboolean are_they_fit
-      = inf_chat_room_is_in_good_standing (room, inf_endpoint_get_peer_id (their->server));
+      = inf_chat_orders_is_in_good_standing (orders, inf_endpoint_get_peer_id (their->server));
 
   return is_fit == are_they_fit ? inf_chat_place_is_better (their, own) : are_they_fit;
 }

@@ -482,7 +482,8 @@ test_an_old_order_reaches_newcomers (void)
   connect_guest (room, 2, 2);
   answer (room, 2, 2, 2, 2);
   assert_heard (room, 2, "long ago");
-  g_assert_false (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 1)));
+  g_assert_false (inf_chat_orders_is_in_good_standing (inf_chat_room_get_orders (room->room),
+                                                       chat_id (room->grid, 1)));
 }
 
 static void
@@ -545,9 +546,11 @@ test_only_later_orders_of_the_founder_are_taken_over (void)
   g_assert_true (hand_over (room, 0, INF_CHAT_MUTED, 5));
   g_assert_false (hand_over (room, 0, INF_CHAT_MUTED, 5));
   g_assert_false (hand_over (room, 0, INF_CHAT_UNMUTED, 4));
-  g_assert_false (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 2)));
+  g_assert_false (inf_chat_orders_is_in_good_standing (inf_chat_room_get_orders (room->room),
+                                                       chat_id (room->grid, 2)));
   g_assert_true (hand_over (room, 0, INF_CHAT_UNMUTED, 6));
-  g_assert_true (inf_chat_room_is_in_good_standing (room->room, chat_id (room->grid, 2)));
+  g_assert_true (inf_chat_orders_is_in_good_standing (inf_chat_room_get_orders (room->room),
+                                                      chat_id (room->grid, 2)));
 }
 
 int
