@@ -144,6 +144,40 @@ agree_to_spend_all (GVariant *plan, GError **error)
   return FALSE;
 }
 
+static gboolean
+has_peer (GVariant *peers, const char *name)
+{
+  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+    {
+      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
+      const char *each;
+
+      if (g_variant_lookup (peer, "name", "&s", &each) && g_str_equal (each, name))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* No error, for the host may only be away. Said with --quiet too: after a slip of the finger the
+ * job may go just where it should not. */
+static gboolean
+warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
+{
+  g_autofree const char **names = NULL;
+  g_autoptr (GVariant) peers = NULL;
+
+  if (!g_variant_lookup (spec, "exclude", "^a&s", &names))
+    return TRUE;
+  InfDBusNode1 *node = inf_client_get_node (client, error);
+  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
+    return FALSE;
+  for (guint i = 0; names[i]; i++)
+    if (!has_peer (peers, names[i]))
+      inf_terminal_message (
+          "--exclude %s: no member has this name now; “infinity peers” lists them.", names[i]);
+  return TRUE;
+}
+
 /* Says what the job would cost; FALSE when it can't run now and is not to wait. */
 static gboolean
 check_plan (InfClient *client, GVariant *spec, GError **error)
@@ -153,7 +187,8 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
   g_autofree char *text = NULL;
   gboolean possible = FALSE;
 
-  if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error))
+  if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
+      || !warn_of_unknown_excluded (client, spec, error))
     return FALSE;
   text = inf_job_report_plan (plan);
   g_variant_lookup (plan, "possible", "b", &possible);

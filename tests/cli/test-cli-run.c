@@ -80,6 +80,19 @@ test_quiet (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_unknown_excluded (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = NULL;
+
+  fixture->fake->on_submitted = run_to_the_end;
+  inf_fake_node_take (&fixture->fake->peers, g_variant_new_parsed ("[{'name': <'oak'>}]"));
+  run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "hello", NULL);
+  g_assert_cmpint (run->status, ==, 0);
+  g_assert_cmpstr (run->err->str, ==,
+                   "--exclude okk: no member has this name now; “infinity peers” lists them.\n");
+}
+
+static void
 test_json (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -519,6 +532,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("success", test_success);
   ADD ("quiet", test_quiet);
+  ADD ("unknown-excluded", test_unknown_excluded);
   ADD ("json", test_json);
   ADD ("arguments-are-passed-on", test_arguments_are_passed_on);
   ADD ("input-is-the-programs", test_input_is_the_programs);
