@@ -186,16 +186,14 @@ verify (InfDBusResults1 *results, const char *name, GError **error)
 }
 
 static int
-export_files (InfClient *client, InfDBusResults1 *results, char **arguments, GError **error)
+export_files (InfClient *client, InfDBusResults1 *results, const char *name, char **files,
+              GError **error)
 {
-  const char *name = arguments[0];
   g_autofree char *directory = g_canonicalize_filename (opt_to, NULL);
-  GVariant *values = arguments[1]
-                         ? g_variant_new ("(s^asss)", name, arguments + 1, directory, INF_COPY_ID)
-                         : g_variant_new ("(sss)", name, directory, INF_COPY_ID);
-  g_autoptr (GVariant) answer
-      = inf_copy_call (client, results, arguments[1] ? "ExportSome" : "Export", values,
-                       !inf_list_options.is_quiet, error);
+  GVariant *values = files[0] ? g_variant_new ("(s^asss)", name, files, directory, INF_COPY_ID)
+                              : g_variant_new ("(sss)", name, directory, INF_COPY_ID);
+  g_autoptr (GVariant) answer = inf_copy_call (client, results, files[0] ? "ExportSome" : "Export",
+                                               values, !inf_list_options.is_quiet, error);
 
   if (!answer)
     return INF_EXIT_FAILURE;
@@ -235,13 +233,48 @@ check_options (char **arguments, GError **error)
   return problem == NULL;
 }
 
+static gboolean
+has_result (InfDBusResults1 *results, const char *name)
+{
+  g_autoptr (GVariant) result = NULL;
+  g_autoptr (GError) error = NULL;
+
+  return inf_dbus_results1_call_get_sync (results, name, &result, NULL, &error)
+         || !inf_error_is_not_found (error);
+}
+
+/* Takes what “job show” takes. A result's own name wins, for its job may be forgotten; that is
+ * asked last, because it reads the whole manifest. */
+static char *
+resolve_name (InfClient *client, InfDBusResults1 *results, const char *text, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  g_autoptr (GVariant) job = NULL;
+  g_autoptr (GError) local = NULL;
+  const char *name = text;
+
+  if (!jobs)
+    return NULL;
+  if (inf_dbus_jobs1_call_get_sync (jobs, text, &job, NULL, &local))
+    g_variant_lookup (job, "name", "&s", &name);
+  gboolean is_ambiguous = g_error_matches (local, INF_ERROR, INF_ERROR_INVALID);
+  if ((is_ambiguous || !g_str_equal (name, text)) && has_result (results, text))
+    return g_strdup (text);
+  if (!is_ambiguous)
+    return g_strdup (name);
+  g_propagate_error (error, g_steal_pointer (&local));
+  return NULL;
+}
+
 static int
 run_results (char **arguments, GError **error)
 {
-  const char *name = arguments[0];
-  const InfColumn *columns = opt_verify ? verified_columns : name ? output_columns : list_columns;
+  const InfColumn *columns = opt_verify     ? verified_columns
+                             : arguments[0] ? output_columns
+                                            : list_columns;
   g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
+  g_autofree char *name = NULL;
   InfDBusResults1 *results;
   int status;
 
@@ -251,12 +284,12 @@ run_results (char **arguments, GError **error)
     return status;
   client = inf_client_connect (error);
   results = client ? inf_client_get_results (client, error) : NULL;
-  if (!results)
+  if (!results || (arguments[0] && !(name = resolve_name (client, results, arguments[0], error))))
     return INF_EXIT_FAILURE;
   if (opt_verify)
     return verify (results, name, error);
   if (opt_export)
-    return export_files (client, results, arguments, error);
+    return export_files (client, results, name, arguments + 1, error);
   if (opt_archive)
     return make_archive (client, results, name, error);
   if (name)

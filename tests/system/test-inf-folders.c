@@ -150,6 +150,23 @@ test_jobs_and_results_can_be_removed (void)
   grid_must (grid, "oak", "job", "cancel", "new-1", NULL);
 }
 
+static void
+test_a_result_is_named_as_its_job (void)
+{
+  g_autoptr (Grid) grid = grid_start (1);
+
+  grid_must (grid, "oak", "run", "--name", "sum", "/bin/true", NULL);
+  g_autoptr (JsonNode) result = grid_json (grid, "oak", "results", "sum", NULL);
+  g_assert_cmpstr (grid_text (result, "name"), ==, "sum-1");
+  grid_must (grid, "oak", "results", "--verify", "sum", NULL);
+  grid_must (grid, "oak", "run", "--name", "sum-1", "/bin/true", NULL);
+  grid_refused (grid, 1, "may be any of sum-1-1, sum-1", "oak", "results", "sum", NULL);
+
+  grid_must (grid, "oak", "job", "rm", "sum-1", NULL);
+  g_autoptr (JsonNode) orphan = grid_json (grid, "oak", "results", "sum-1", NULL);
+  g_assert_cmpstr (grid_text (orphan, "name"), ==, "sum-1");
+}
+
 typedef struct
 {
   Grid *grid;
@@ -217,6 +234,7 @@ add_tests (void)
   g_test_add_func ("/system/folders/mine-stay", test_files_of_mine_are_not_replaced);
   g_test_add_func ("/system/folders/while-it-runs", test_files_are_seen_while_it_runs);
   g_test_add_func ("/system/folders/removed", test_jobs_and_results_can_be_removed);
+  g_test_add_func ("/system/folders/result-names", test_a_result_is_named_as_its_job);
   g_test_add_func ("/system/folders/file-of-a-task", test_a_task_is_given_its_file);
 }
 
