@@ -202,6 +202,8 @@ test_files_are_seen_while_it_runs (void)
   g_assert_nonnull (file);
   g_assert_cmpint (json_object_get_int_member (file, "size-bytes"), ==, 11);
   g_assert_cmpstr (json_object_get_string_member (file, "host"), ==, "elm");
+  g_autoptr (GridResult) got = grid_call (grid, "oak", "job", "get", "live-1", "./logs/1", NULL);
+  g_assert_cmpstr (got->out, ==, wanted.text);
   grid_refused (grid, 1, "no file", "oak", "job", "get", "live-1", "users", NULL);
   grid_must (grid, "oak", "job", "cancel", "live-1", NULL);
   grid_await_state (grid, "oak", "live-1", "cancelled");
