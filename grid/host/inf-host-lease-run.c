@@ -15,8 +15,10 @@
 #define MAX_DAEMONS 4
 #define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define NEWS_POLL_MS 20
-/* Of the first try; a second has half. The client gives a check 25 s. */
-#define PING_TIMEOUT_MS 18000
+#define ROUND_TRIP_MS 2000 /* for the check to come and its answer to go back */
+/* of both tries together */
+#define PING_TIMEOUT_MS (INF_LEASE_CHECK_TIMEOUT_MS - NEWS_TIMEOUT_US / 1000 - ROUND_TRIP_MS)
+G_STATIC_ASSERT (PING_TIMEOUT_MS > 0);
 
 /* The check: the sandbox and an answer of every participant before this one, all at once. */
 typedef struct
@@ -58,19 +60,20 @@ typedef struct
 {
   Check *check;
   InfEndpoint *other;
+  gint64 deadline_us;
   guint n_tries;
 } Ping;
 
 static void on_pinged (GObject *source, GAsyncResult *result, gpointer user_data);
 
 static void
-send_ping (Ping *ping)
+send_ping (Ping *ping, guint timeout_ms)
 {
   InfHostLease *lease = ping->check->lease;
 
   ping->n_tries++;
-  inf_links_call_async (lease->context->links, ping->other, INF_METHOD_HOST_PING, NULL,
-                        PING_TIMEOUT_MS / ping->n_tries, lease->cancellable, on_pinged, ping);
+  inf_links_call_async (lease->context->links, ping->other, INF_METHOD_HOST_PING, NULL, timeout_ms,
+                        lease->cancellable, on_pinged, ping);
 }
 
 /* The client looks for the short id in the message, and plans the two apart. */
@@ -81,11 +84,12 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree char *id = inf_peer_id_to_short (inf_endpoint_get_peer_id (ping->other));
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  gint64 left_ms = (ping->deadline_us - g_get_monotonic_time ()) / 1000;
 
   /* An old link may die of a cut that is over, as TCP waits long before it tries again. */
-  if (inf_error_is_unreachable (error) && ping->n_tries == 1)
+  if (inf_error_is_unreachable (error) && ping->n_tries == 1 && left_ms > 0)
     {
-      send_ping (ping);
+      send_ping (ping, (guint)left_ms);
       return;
     }
   /* an earlier release has no such method, and saying so is an answer too */
@@ -208,8 +212,9 @@ ping_others (InfHostLease *self, Check *check)
       Ping *ping = g_new0 (Ping, 1);
       ping->check = check;
       ping->other = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
+      ping->deadline_us = g_get_monotonic_time () + PING_TIMEOUT_MS * 1000;
       check->pending++;
-      send_ping (ping);
+      send_ping (ping, PING_TIMEOUT_MS);
     }
 }
 

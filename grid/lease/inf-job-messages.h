@@ -32,6 +32,10 @@
 #define INF_METHOD_SLOTS_WAIT "slots.wait" /* InfSlotWish → InfSlotOffer */
 #define INF_METHOD_HOST_PING "host.ping"   /* between the hosts of a job; both are empty */
 
+/* How long a client waits for the answer to lease.check. The host gives up on the job's other hosts
+ * sooner, so that it can say which one it can't reach. */
+#define INF_LEASE_CHECK_TIMEOUT_MS 25000
+
 /* Kinds for inf_wire_encode(); this folder has 100 to 129 and 230 to 239. */
 #define INF_KIND_LEASE_PREPARE 100
 #define INF_KIND_LEASE_PREPARED 101

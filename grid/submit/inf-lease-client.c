@@ -5,8 +5,6 @@
 #include <string.h>
 
 #define ASK_TIMEOUT_MS 10000
-/* longer than a host tries to reach another, so that it can say which */
-#define CHECK_TIMEOUT_MS 25000
 /* longer than any program is waited for */
 #define TERMINATE_TIMEOUT_MS 60000
 #define STOP_TIMEOUT_MS 9000 /* the job core waits for 10 s */
@@ -326,8 +324,9 @@ inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
   g_autoptr (GBytes) bytes
       = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_CHECK);
 
-  inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, CHECK_TIMEOUT_MS, cancellable,
-                        on_answered, g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, INF_LEASE_CHECK_TIMEOUT_MS,
+                        cancellable, on_answered,
+                        g_task_new (client, cancellable, callback, user_data));
 }
 
 gboolean
