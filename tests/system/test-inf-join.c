@@ -352,17 +352,28 @@ says_removed (gpointer grid)
   return strstr (status->out, "removed from the grid") != NULL;
 }
 
+static gboolean
+claims_machine (gpointer grid)
+{
+  return lab_fixture_sh (((Grid *)grid)->lab, "ash", "grep -q lends-this-machine /proc/net/unix",
+                         NULL)
+         == 0;
+}
+
 static void
 test_a_removed_member_is_cut_off (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
+  g_assert_true (claims_machine (grid));
   grid_refused (grid, 1, "founder", "elm", "grid", "remove", "ash", NULL);
   grid_must (grid, "oak", "grid", "remove", "ash", NULL);
   grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm count ash no more");
   grid_refused (grid, 125, "does not take this node for a member of its grid", "ash", "run",
                 "--nodes", "3", "/bin/true", NULL);
   grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash hears that it was removed");
+  /* another user's node may lend it now */
+  g_assert_false (claims_machine (grid));
   g_assert_false (takes_both_for_dead (grid));
   grid_poll (takes_both_for_dead, grid, GRID_TIMEOUT_MS, "ash gets no more word of the others");
   grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash still says so");
