@@ -82,6 +82,28 @@ says_something (const char *line)
   return FALSE;
 }
 
+static void
+read_program (InfEpilogue *self, const char *line, gboolean is_error)
+{
+  char **last_words = &self->last_words[is_error ? 1 : 0];
+
+  if (!says_something (line))
+    return;
+  g_free (*last_words);
+  *last_words = g_strdup (line);
+}
+
+/* Returns: (nullable): where mpiexec's dashes begin. A rank's unfinished line may stand before. */
+static const char *
+find_frame (const char *line)
+{
+  const char *end = line + strlen (line), *dashes = end;
+
+  while (dashes > line && dashes[-1] == '-')
+    dashes--;
+  return end - dashes == N_DASHES ? dashes : NULL;
+}
+
 /**
  * inf_epilogue_add_line:
  * @self: what is known so far
@@ -91,17 +113,15 @@ says_something (const char *line)
 void
 inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error)
 {
-  char **last_words = &self->last_words[is_error ? 1 : 0];
+  const char *frame = is_error ? find_frame (line) : NULL;
+  g_autofree char *unfinished = frame ? g_strndup (line, frame - line) : NULL;
 
-  if (is_error && strspn (line, "-") == N_DASHES)
-    self->is_framed = !self->is_framed;
-  else if (is_error && self->is_framed)
+  if (is_error && self->is_framed)
     read_mpiexec (self, line);
-  else if (says_something (line))
-    {
-      g_free (*last_words);
-      *last_words = g_strdup (line);
-    }
+  else
+    read_program (self, frame ? unfinished : line, is_error);
+  if (frame)
+    self->is_framed = !self->is_framed;
   if (is_error && !self->library)
     read_loader (self, line);
 }

@@ -139,6 +139,20 @@ test_last_words_are_the_programs (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_last_words_may_lack_their_end (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *frame = g_strnfill (74, '-');
+
+  add_error (fixture, "no mesh");
+  add_error (fixture, frame);
+  add_error (fixture, "\n  Process name: [[7,1],3]\n  Exit code:    1\n");
+  add_error (fixture, frame);
+  add_error (fixture, "\n");
+  g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last words: no mesh");
+}
+
+static void
 test_errors_are_told_from_output (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) part = g_variant_new_parsed ("[byte 2, 3, 4, 5]");
@@ -178,6 +192,7 @@ main (int argc, char **argv)
        test_a_last_line_without_its_end_is_told_at_the_end);
   ADD ("closing-calls-nobody", test_closing_calls_nobody);
   ADD ("last-words-are-the-programs", test_last_words_are_the_programs);
+  ADD ("last-words-may-lack-their-end", test_last_words_may_lack_their_end);
   ADD ("errors-are-told-from-output", test_errors_are_told_from_output);
   ADD ("a-place-that-is-gone-is-told", test_a_place_that_is_gone_is_told);
   return g_test_run ();
