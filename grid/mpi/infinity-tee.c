@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -149,6 +150,18 @@ make_channel (int like, int *ret_reading, int *ret_writing)
   return 0;
 }
 
+/* Open MPI 4.1's daemon crashes when more input comes for a rank after a write to it has failed. So
+ * the pipe keeps a reader until the daemon has closed it, whatever the program does with its own.
+ */
+static void
+hold_input (void)
+{
+  struct stat info;
+
+  if (fstat (STDIN_FILENO, &info) == 0 && S_ISFIFO (info.st_mode))
+    wait_for (STDIN_FILENO, 0, -1);
+}
+
 /* In a process group of its own, what ends the program does not end the copying of its last words.
  * (A session would begin with the owner's weight, and the kernel lowers only ten a second.)
  * Returns whether it is done. */
@@ -170,8 +183,9 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
           close (writing[i]);
           close (i == 0 ? STDOUT_FILENO : STDERR_FILENO);
         }
-      close (STDIN_FILENO);
       copy (streams, log);
+      close (log);
+      hold_input ();
       _exit (0);
     }
   return pid > 0 && waitpid (pid, &status, 0) == pid && status == 0;
