@@ -76,6 +76,8 @@ def main():
     if "separate" in rounds[0]:
         more_ms = statistics.median(1000 * (times["infinity"] - times["separate"]) for times in rounds)
         table.append(rows.Row("what the shared folder adds to it", "ms", more_ms, None, None, "<= 30"))
+    else:
+        print("not measured: what the shared folder adds, as /dev/fuse is not open to all; see tests/with-fuse.sh", file=sys.stderr)
     return rows.finish(table, options.json)
 
 
