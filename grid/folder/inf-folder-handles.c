@@ -31,6 +31,9 @@ handle_free (gpointer data)
 {
   InfFolderHandle *handle = data;
 
+  /* Closing alone would not do where a wait has the same open file. */
+  if (handle->lease != INF_FOLDER_UNLEASED)
+    fcntl (handle->fd, F_SETLEASE, F_UNLCK);
   if (handle->listing)
     closedir (handle->listing);
   else
