@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* What each end of the folder is started with. Both are there before any rank is, so that none can
@@ -43,6 +44,29 @@ inf_folder_mount (const char *path, GError **error)
   if (mount ("job", path, "fuse.infinity", MS_NOSUID | MS_NODEV, options) < 0)
     return fail_with_errno (error, "mounting the shared folder");
   return g_steal_fd (&fd);
+}
+
+/**
+ * inf_folder_start_flush:
+ * @path: where the folder is mounted
+ *
+ * Sends the server what ranks have changed in shared mappings. Their exit would, but not when the
+ * client is killed with them. A process of its own does it, as the server may never answer.
+ *
+ * Returns: that child, which ends when it is done; 0 if there can be none
+ */
+pid_t
+inf_folder_start_flush (const char *path)
+{
+  struct statvfs info;
+  pid_t pid = fork ();
+
+  if (pid != 0)
+    return MAX (pid, 0);
+  closefrom (0);
+  int fd = open (path, O_RDONLY | O_DIRECTORY);
+  /* FUSE does not wait for the writes, but the server answers in turn. */
+  _exit (syncfs (fd) < 0 || fstatvfs (fd, &info) < 0);
 }
 
 /**

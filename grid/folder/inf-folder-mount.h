@@ -1,6 +1,7 @@
 #pragma once
 
 #include <glib.h>
+#include <sys/types.h>
 
 G_BEGIN_DECLS
 
@@ -10,6 +11,7 @@ G_BEGIN_DECLS
 #define INF_FOLDER_EXIT_NONSENSE 3
 
 int inf_folder_mount (const char *path, GError **error);
+pid_t inf_folder_start_flush (const char *path);
 int inf_folder_listen (GError **error);
 
 G_END_DECLS

@@ -33,6 +33,7 @@ typedef struct
   char *name;
   guint64 n_lookups;
   gint64 cached_ctime_us; /* of what the client may have cached; 0 if that is not known */
+  gboolean was_recalled;
   InfFolderFd pin_fd;
   gint64 pinned_us;
 } Node;
@@ -277,6 +278,24 @@ inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd)
 
   node->cached_ctime_us = ctime_us + tick_us < g_get_real_time () ? ctime_us : 0;
   return is_same;
+}
+
+/* Somebody wants to write to that file while the client reads it. */
+void
+inf_folder_nodes_note_recall (InfFolderNodes *nodes, guint64 id)
+{
+  Node *node = g_hash_table_lookup (nodes->by_id, &id);
+
+  if (node)
+    node->was_recalled = TRUE;
+}
+
+gboolean
+inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id)
+{
+  const Node *node = g_hash_table_lookup (nodes->by_id, &id);
+
+  return node && node->was_recalled;
 }
 
 /**

@@ -18,6 +18,8 @@ void inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info);
 void inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups);
 InfFolderFd inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id);
 gboolean inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd);
+void inf_folder_nodes_note_recall (InfFolderNodes *nodes, guint64 id);
+gboolean inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id);
 
 void inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd);
 gboolean inf_folder_nodes_expire_pins (InfFolderNodes *nodes);

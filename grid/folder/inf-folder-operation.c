@@ -20,6 +20,8 @@
 /* A file that was changed so lately may change again without its times showing it. */
 #define RECENT_S 2
 #define PERMISSIONS 01777
+/* Programs size their buffers by it, and each call is a round trip. */
+#define BLOCK_BYTES (128 * 1024)
 
 static int
 wait_for (InfFolderOperation *self, InfFolderAwaited awaited, int fd)
@@ -56,7 +58,7 @@ attributes_of (const struct statx *info)
     .nlink = info->stx_nlink,
     .uid = info->stx_uid,
     .gid = info->stx_gid,
-    .blksize = 128 * 1024, /* programs size their buffers by it, and each write is a round trip */
+    .blksize = BLOCK_BYTES,
   };
 }
 
@@ -293,6 +295,20 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
 
 /* Open files */
 
+/* A handle stays cached when its lease is recalled, and the page cache can't keep up with a file
+ * that changes meanwhile: a reader may get old bytes, or zeros. So it is not for logs and counters:
+ * files that one read fetches anyway, and those that were seen to change under a reader. */
+static gboolean
+is_worth_caching (InfFolderOperation *self, const InfFolderHandle *handle)
+{
+  struct statx info;
+
+  if (inf_folder_nodes_was_recalled (self->nodes, handle->node_id))
+    return FALSE;
+  return (inf_folder_fd_stat (handle->fd, "", &info) == 0 && info.stx_size > BLOCK_BYTES)
+         || inf_folder_inputs_find (self->inputs, handle->fd);
+}
+
 /* @fd: (transfer full) */
 static InfFolderHandle *
 add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
@@ -301,21 +317,17 @@ add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
   gboolean was_leased = inf_folder_handles_are_leased (self->handles, node_id);
   InfFolderHandle *handle = inf_folder_handles_add (self->handles, node_id, fd);
   guint32 access = flags & (O_ACCMODE | O_APPEND);
+  gboolean is_leased = access == O_RDONLY && fcntl (fd, F_SETLEASE, F_RDLCK) == 0;
 
-  if (access == O_RDONLY && fcntl (fd, F_SETLEASE, F_RDLCK) == 0)
-    handle->lease = INF_FOLDER_LEASED;
-  handle->is_cached = handle->lease == INF_FOLDER_LEASED
+  handle->lease = is_leased ? INF_FOLDER_LEASED : INF_FOLDER_UNLEASED;
+  handle->is_cached = (is_leased && is_worth_caching (self, handle))
                       || (access == O_RDONLY && (self->caching & INF_FOLDER_CACHES_READ_ONLY))
                       || (access == O_RDWR && (self->caching & INF_FOLDER_CACHES_READ_WRITE));
-  *ret_out = (struct fuse_open_out){ .fh = handle->id };
+  *ret_out = (struct fuse_open_out){ handle->id, is_leased ? INF_FOLDER_OPEN_LEASED : 0 };
   if (!handle->is_cached)
-    ret_out->open_flags = FOPEN_DIRECT_IO;
-  else if (handle->lease == INF_FOLDER_LEASED)
-    {
-      ret_out->open_flags = INF_FOLDER_OPEN_LEASED;
-      if (inf_folder_nodes_renew_cache (self->nodes, node_id, fd) || was_leased)
-        ret_out->open_flags |= FOPEN_KEEP_CACHE;
-    }
+    ret_out->open_flags |= FOPEN_DIRECT_IO;
+  else if (is_leased && (inf_folder_nodes_renew_cache (self->nodes, node_id, fd) || was_leased))
+    ret_out->open_flags |= FOPEN_KEEP_CACHE;
   return handle;
 }
 

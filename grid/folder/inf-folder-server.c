@@ -234,8 +234,12 @@ inf_folder_server_recall (InfFolderServer *server)
   g_autoptr (GArray) recalls = inf_folder_handles_recall (server->blank.handles);
 
   for (guint i = 0; i < recalls->len; i++)
-    inf_folder_send_answer (server->send, server->user_data, 0, sizeof (InfFolderRecall),
-                            &g_array_index (recalls, InfFolderRecall, i));
+    {
+      const InfFolderRecall *recall = &g_array_index (recalls, InfFolderRecall, i);
+
+      inf_folder_nodes_note_recall (server->blank.nodes, recall->node_id);
+      inf_folder_send_answer (server->send, server->user_data, 0, sizeof *recall, recall);
+    }
 }
 
 /* Lets go of what is kept for a moment only. Returns: in how many ms it is due again, -1 for never

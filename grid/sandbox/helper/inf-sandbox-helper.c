@@ -69,6 +69,7 @@ typedef struct
   int children_fd;
   int proxy_fd;     /* given away once it is ready */
   pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
+  pid_t flush_pid;  /* of the process that flushes it; 0 without */
   gint64 next_check_us;
   guint64 checked_memory_bytes;
   gboolean has_met_a_host;
@@ -291,6 +292,13 @@ tell_terminated (Helper *helper)
 
 /* A program that has no use for the signal needs no time either: whoever asked ends it. */
 static void
+tell_terminated_if_idle (Helper *helper)
+{
+  if (helper->is_terminating && helper->signalled->len == 0 && helper->flush_pid == 0)
+    tell_terminated (helper);
+}
+
+static void
 handle_terminate (Helper *helper)
 {
   if (!helper->is_terminating)
@@ -303,8 +311,9 @@ handle_terminate (Helper *helper)
       g_array_unref (find_takers (helper, SIGURG, TRUE));
       helper->signalled = find_takers (helper, SIGTERM, TRUE);
     }
-  if (helper->signalled->len == 0)
-    tell_terminated (helper);
+  if (helper->flush_pid == 0 && inf_sandbox_config_mounts_folder (helper->setup->config))
+    helper->flush_pid = inf_folder_start_flush (INF_STAGING_SHARED);
+  tell_terminated_if_idle (helper);
 }
 
 static void
@@ -405,6 +414,11 @@ reap_all (Helper *helper)
   while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
     if (pid == helper->folder_pid)
       note_folder_ended (helper, status);
+    else if (pid == helper->flush_pid)
+      {
+        helper->flush_pid = 0;
+        tell_terminated_if_idle (helper);
+      }
     else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL,
                                           &id_plus_1))
       send_plain (helper, INF_SANDBOX_EXITED,

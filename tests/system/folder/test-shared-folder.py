@@ -200,6 +200,21 @@ def inputs_are_read_from_the_own_copy(trial):
 
 
 @test
+def ranks_of_one_host_append_and_read(trial):
+    """A reader may close the file while a writer waits for its lease, which the kernel would break after 45 s."""
+    script = trial.script("for i in {1..150}; do echo $R >>log; wc -l log >/dev/null; done")
+    trial.run(2, "-n", "4", "--time-limit", "40s", script)
+    assert len((trial.folder / "log").read_text().split()) == 600
+
+
+@test
+def readers_keep_up_with_a_writer(trial):
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 6):
+        raise Skip("before Linux 6.6 all that is read is cached")
+    assert trial.run(3, "-n", "6", trial.program(HERE / "watched.py")).count("nothing wrong") == 4
+
+
+@test
 def hostile_client(trial):
     assert trial.run(2, "--output", "0", trial.program(HERE / "intruder.py")).count("kept in") == 2
 
@@ -322,6 +337,18 @@ def cancelled_rank_saves_after_the_first_has_ended(trial):
     trial.infinity("job", "cancel", trial.job)
     eventually((trial.folder / "saved").exists)
     assert (trial.folder / "saved").read_text().endswith("\n999999\n")
+
+
+@test
+def cancelled_rank_leaves_what_it_has_mapped(trial):
+    """It neither calls msync() nor takes SIGTERM."""
+    trial.submit(2, trial.script("[ $R = 0 ] && sleep 600; truncate -s 4M mapped; exec python3 -c \"import mmap, os, signal\n"
+                                 "pages = mmap.mmap(os.open('mapped', os.O_RDWR), 0); pages[:] = b'x' * len(pages)\n"
+                                 "print('ready', flush=True); signal.pause()\""))
+    trial.await_log("ready")
+    trial.infinity("job", "cancel", trial.job)
+    trial.fail("job", "wait", trial.job)
+    assert (trial.folder / "mapped").read_bytes().count(b"x") == 4 << 20
 
 
 def kill_in_mid_write(trial, host):
