@@ -430,6 +430,12 @@ report_error (InfJobWatch *watch, GError **error)
     inf_progress_hide (watch->progress);
   if (!watch->error)
     return TRUE;
+  /* now that the job is seen to, as any program in a pipe ends */
+  if (g_error_matches (watch->error, G_FILE_ERROR, G_FILE_ERROR_PIPE))
+    {
+      signal (SIGPIPE, SIG_DFL);
+      raise (SIGPIPE);
+    }
   g_propagate_error (error, g_steal_pointer (&watch->error));
   return FALSE;
 }

@@ -84,8 +84,9 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
       else if (errno != EINTR)
         {
           int saved = errno;
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "the log can't be written: %s",
-                       g_strerror (saved));
+          g_set_error (error, saved == EPIPE ? G_FILE_ERROR : INF_ERROR,
+                       saved == EPIPE ? G_FILE_ERROR_PIPE : INF_ERROR_FAILED,
+                       "the log can't be written: %s", g_strerror (saved));
           return FALSE;
         }
     }
@@ -96,7 +97,7 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
  * inf_log_output_write:
  * @output: an output
  * @bytes: the next part of the log
- * @error: %INF_ERROR_FAILED
+ * @error: %G_FILE_ERROR_PIPE when the reader has gone, else %INF_ERROR_FAILED
  *
  * Returns: whether they are written
  */

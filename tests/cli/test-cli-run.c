@@ -440,8 +440,8 @@ test_reader_that_leaves_cancels (Fixture *fixture, gconstpointer data)
   run = inf_cli_run_start_unread (fixture->dir, arguments);
   inf_cli_run_wait (run);
   g_assert_true (is_cancelling (fixture->fake));
-  g_assert_cmpint (run->status, ==, 125);
-  inf_cli_assert_contains (run->err->str, "the log can't be written");
+  g_assert_true (g_subprocess_get_if_signaled (run->process));
+  g_assert_cmpint (g_subprocess_get_term_sig (run->process), ==, SIGPIPE);
 }
 
 static void
