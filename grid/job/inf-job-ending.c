@@ -566,8 +566,12 @@ inf_job_turn_cancel (InfJobTurn *turn, const char *text)
     {
       if (!is_decided)
         {
+          g_autofree char *reason = g_strconcat (
+              text, " after its program had ended; outputs that were on their way are dropped",
+              NULL);
+
           job->outcome = INF_JOB_OUTCOME_CANCELLED;
-          inf_job_set_reason (job, INF_ERROR_CANCELLED, text, cause);
+          inf_job_set_reason (job, INF_ERROR_CANCELLED, reason, cause);
         }
       inf_job_turn_settle (turn);
     }
