@@ -5,7 +5,7 @@
  * new version: it travels as an extension (inf-wire.c). */
 static const InfProtocols own = {
   .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 2, [INF_PROTOCOL_FILES] = 1 },
-  .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 3, [INF_PROTOCOL_FILES] = 3 },
+  .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 4, [INF_PROTOCOL_FILES] = 3 },
 };
 
 /**

@@ -168,7 +168,9 @@ make_sandbox (InfHostLease *self)
        * returned. */
       inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
     }
-  inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config, log);
+  /* ranks need infinity-tee, which comes with the log, in any case */
+  inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
+                          log ? log : "/dev/null");
   inf_sandbox_config_set_limits (config, &limits);
   return inf_host_lease_make_sandbox (self, config);
 }

@@ -5,12 +5,15 @@
  * the daemon, and to PROGRAM itself, nothing is different. Where LOG can't be had, there is no
  * copy.
  *
+ * Where INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there.
+ *
  * It ends as PROGRAM does, but not after a SIGURG, which says that the job's grace time has begun:
  * mpiexec would kill the ranks that are still saving as soon as it heard of the first one's end.
  *
  * infinity-tee --alone LOG NAME=VALUE… /PROGRAM ARGUMENT…: where there is no such daemon, this is
  * PROGRAM's parent, and ends with its status as a shell would. */
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -20,7 +23,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -28,6 +30,7 @@
 #define EXIT_NOT_RUN 127
 /* so much goes into a FIFO at once, and stays together there */
 #define PART_SIZE_BYTES 4096
+#define INPUT_PART_BYTES 65536
 #define LOG_TIMEOUT_MS 1000
 #define GATHER_US 500
 #define N_STREAMS 2
@@ -150,18 +153,6 @@ make_channel (int like, int *ret_reading, int *ret_writing)
   return 0;
 }
 
-/* Open MPI 4.1's daemon crashes when more input comes for a rank after a write to it has failed. So
- * the pipe keeps a reader until the daemon has closed it, whatever the program does with its own.
- */
-static void
-hold_input (void)
-{
-  struct stat info;
-
-  if (fstat (STDIN_FILENO, &info) == 0 && S_ISFIFO (info.st_mode))
-    wait_for (STDIN_FILENO, 0, -1);
-}
-
 /* In a process group of its own, what ends the program does not end the copying of its last words.
  * (A session would begin with the owner's weight, and the kernel lowers only ten a second.)
  * Returns whether it is done. */
@@ -183,9 +174,8 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
           close (writing[i]);
           close (i == 0 ? STDOUT_FILENO : STDERR_FILENO);
         }
+      close (STDIN_FILENO);
       copy (streams, log);
-      close (log);
-      hold_input ();
       _exit (0);
     }
   return pid > 0 && waitpid (pid, &status, 0) == pid && status == 0;
@@ -217,6 +207,64 @@ begin_copying (const char *path)
       close (streams[i].to);
     }
   close (log);
+}
+
+/* What is sent to the process group is for the program. */
+static void
+ignore_signals (void)
+{
+  for (int number = 1; number < NSIG; number++)
+    if (number != SIGURG && number != SIGCHLD)
+      signal (number, SIG_IGN);
+}
+
+/* Returns: whether all has arrived that the program wanted */
+static int
+fetch_input (const char *place, int to)
+{
+  static char data[INPUT_PART_BYTES];
+  struct sockaddr_in address = { .sin_family = AF_INET };
+  char host[INET_ADDRSTRLEN];
+  unsigned short port;
+  int from = socket (AF_INET, SOCK_STREAM, 0);
+  ssize_t n;
+
+  if (sscanf (place, "%15[^:]:%hu", host, &port) != 2
+      || inet_pton (AF_INET, host, &address.sin_addr) != 1)
+    return 0;
+  address.sin_port = htons (port);
+  if (connect (from, (struct sockaddr *)&address, sizeof address) != 0)
+    return 0;
+  do
+    n = read (from, data, sizeof data);
+  while (n > 0 && write_all (to, data, (size_t)n) == 0);
+  return n >= 0;
+}
+
+/* Makes standard input a pipe that a process of its own fills. That kills the rank when the input
+ * is cut off: it would take a part for the whole. */
+static int
+begin_fetching_input (const char *place)
+{
+  pid_t rank = getpid (), pid;
+  int fds[2];
+
+  if (pipe (fds) != 0 || (pid = fork ()) < 0)
+    return -1;
+  if (pid == 0)
+    {
+      prctl (PR_SET_PDEATHSIG, SIGKILL);
+      ignore_signals ();
+      dup2 (fds[1], STDIN_FILENO);
+      closefrom (STDOUT_FILENO);
+      if (getppid () == rank && !fetch_input (place, STDIN_FILENO))
+        kill (rank, SIGKILL);
+      _exit (0);
+    }
+  dup2 (fds[0], STDIN_FILENO);
+  close (fds[0]);
+  close (fds[1]);
+  return 0;
 }
 
 static int
@@ -259,10 +307,7 @@ run_rank (char **argv)
     prctl (PR_SET_PDEATHSIG, SIGKILL);
   if (pid <= 0)
     return become (argv);
-  /* What is sent to the process group is for the program, and so are the streams. */
-  for (int number = 1; number < NSIG; number++)
-    if (number != SIGURG && number != SIGCHLD)
-      signal (number, SIG_IGN);
+  ignore_signals ();
   closefrom (STDIN_FILENO);
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
@@ -322,5 +367,13 @@ main (int argc, char **argv)
   if (argc > 3 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv[2], argv + 3);
   begin_copying (argv[1]);
+
+  const char *place = getenv ("INFINITY_STDIN"), *rank = getenv ("OMPI_COMM_WORLD_RANK");
+  if (place && rank && strcmp (rank, "0") == 0 && begin_fetching_input (place) != 0)
+    {
+      perror ("infinity-tee: standard input");
+      return EXIT_NOT_RUN;
+    }
+  unsetenv ("INFINITY_STDIN");
   return run_rank (argv + 2);
 }

@@ -49,6 +49,7 @@ struct _InfJobSeat
   InfSandbox *sandbox;       /* NULL of a launcher that runs nothing */
   GHashTable *requests;      /* the set of #Request that wait for an answer */
   GCancellable *cancellable; /* of its streams, open or being made */
+  int stdin_fd;              /* of a launcher, until rank 0 has come for it; else -1 */
 };
 
 typedef struct
@@ -275,21 +276,21 @@ typedef struct
   GCancellable *cancellable; /* the seat's */
 } Delivery;
 
-/* Takes @delivery, and @fd unless that is -1. */
+/* Takes @delivery and the descriptors; refuses the stream where there is an @error. */
 static void
-deliver (Delivery *taken, int fd, const GError *error)
+deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)
 {
   g_autofree Delivery *delivery = taken;
   g_autoptr (GCancellable) cancellable = delivery->cancellable;
 
-  if (fd < 0)
+  if (error)
     {
       inf_link_incoming_reject (delivery->incoming, error);
       inf_stream_permit_free (delivery->permit);
       return;
     }
   g_autoptr (InfLinkChannel) channel
-      = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ fd, fd, -1 });
+      = inf_link_incoming_accept (delivery->incoming, &(InfSplice){ in_fd, out_fd, -1 });
   hold_until_closed (delivery->permit, channel, cancellable);
 }
 
@@ -299,7 +300,7 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer delivery)
   g_autoptr (GError) error = NULL;
   int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, &error);
 
-  deliver (delivery, fd, error);
+  deliver (delivery, fd, fd, error);
 }
 
 static InfJobSeat *
@@ -335,11 +336,13 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
     }
   Delivery *delivery = g_new (Delivery, 1);
   *delivery = (Delivery){ permit, incoming, g_object_ref (seat->cancellable) };
-  if (seat->own_index == INF_SANDBOX_LAUNCHER_INDEX && header.destination_port == INF_JOB_TABLE_PORT
-      && net->table_func)
+  gboolean is_launcher = seat->own_index == INF_SANDBOX_LAUNCHER_INDEX;
+  if (is_launcher && header.destination_port == INF_JOB_STDIN_PORT)
+    deliver (delivery, g_steal_fd (&seat->stdin_fd), -1, NULL);
+  else if (is_launcher && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
     {
       int fd = net->table_func (seat->job_id, seat->cancellable, net->table_data, &error);
-      deliver (delivery, fd, error);
+      deliver (delivery, fd, fd, error);
     }
   else if (seat->sandbox)
     inf_sandbox_connect_async (seat->sandbox, header.source_index, header.source_port,
@@ -347,7 +350,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   else
     {
       g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "nobody listens there");
-      deliver (delivery, -1, error);
+      deliver (delivery, -1, -1, error);
     }
 }
 
@@ -480,6 +483,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   seat->net = net;
   memcpy (seat->job_id, job_id, sizeof seat->job_id);
   seat->own_index = own_index;
+  seat->stdin_fd = -1;
   g_set_object (&seat->sandbox, sandbox);
   seat->requests = g_hash_table_new (request_hash, request_equal);
   seat->cancellable = g_cancellable_new ();
@@ -499,6 +503,20 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
 }
 
 /**
+ * inf_job_seat_offer_stdin:
+ * @seat: a launcher's, which has none yet
+ * @fd: (transfer full): a file or a pipe
+ *
+ * The first who connects to %INF_JOB_STDIN_PORT gets what is read there. Others get an empty
+ * stream: processes that are spawned have a rank 0 too.
+ */
+void
+inf_job_seat_offer_stdin (InfJobSeat *seat, int fd)
+{
+  seat->stdin_fd = fd;
+}
+
+/**
  * inf_job_seat_leave:
  * @seat: (nullable) (transfer full): a seat
  *
@@ -514,6 +532,8 @@ inf_job_seat_leave (InfJobSeat *seat)
   g_cancellable_cancel (seat->cancellable);
   if (seat->net && g_hash_table_lookup (seat->net->seats, seat) == seat)
     g_hash_table_remove (seat->net->seats, seat);
+  if (seat->stdin_fd >= 0)
+    close (seat->stdin_fd);
   g_hash_table_unref (seat->participants);
   g_hash_table_unref (seat->requests);
   g_object_unref (seat->cancellable);

@@ -11,8 +11,9 @@ G_BEGIN_DECLS
 typedef struct _InfJobNet InfJobNet;
 typedef struct _InfJobSeat InfJobSeat;
 
-/* Of a job's launcher: where its ranks find the table. */
+/* Of a job's launcher: where its ranks find the table, and rank 0 its standard input. */
 #define INF_JOB_TABLE_PORT 7849
+#define INF_JOB_STDIN_PORT 7850
 
 /**
  * InfJobTableFunc:
@@ -33,6 +34,7 @@ void inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer 
 InfJobSeat *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
                               guint own_index, GPtrArray *participants, InfSandbox *sandbox,
                               GError **error);
+void inf_job_seat_offer_stdin (InfJobSeat *seat, int fd);
 void inf_job_seat_leave (InfJobSeat *seat);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobNet, inf_job_net_unref)

@@ -28,6 +28,7 @@ struct _InfJobLauncher
   InfAgentServer *agents;
   GInputStream *errors; /* the read end of mpiexec's standard error */
   InfMpiexecOutput *printed;
+  gboolean has_stdin_by_network;
   GPtrArray *stop_waiters; /* of GTask; NULL while nobody waits for the stop */
 
   /* in the place of sandbox and agents */
@@ -262,6 +263,12 @@ launch_argv (InfJobLauncher *self, GError **error)
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 1);
   InfLaunchCommand further[INF_JOB_SPEC_MAX_COMMANDS];
 
+  if (self->has_stdin_by_network)
+    {
+      g_autofree char *launcher = inf_sandbox_address_text (INF_SANDBOX_LAUNCHER_INDEX);
+      g_autofree char *place = g_strdup_printf ("%s:%d", launcher, INF_JOB_STDIN_PORT);
+      env = g_environ_setenv (env, "INFINITY_STDIN", place, TRUE);
+    }
   for (guint i = 0; i < hosts->len; i++)
     {
       InfJobHost *host = hosts->pdata[i];
@@ -540,6 +547,13 @@ gboolean
 inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+/* Before the run: rank 0 is to fetch its standard input from %INF_JOB_STDIN_PORT. */
+void
+inf_job_launcher_send_stdin_by_network (InfJobLauncher *launcher)
+{
+  launcher->has_stdin_by_network = TRUE;
 }
 
 /* As inf_open_mpi_get_stdin_piece_bytes(), of a launcher that is prepared. */

@@ -12,9 +12,9 @@
 /* A file is opened anew for each attempt. So it can be read again, and a shell that reads the same
  * file keeps its position.
  *
- * What comes through a pipe can be read once, and mpiexec reads ahead. So the kernel moves it from
- * that pipe to one of each attempt's own, and it is known whether anything has gone: only then is
- * there nothing left for another attempt.
+ * What comes through a pipe can be read once, and is read ahead of the program. So the kernel moves
+ * it from that pipe to one of each attempt's own, and it is known whether anything has gone: only
+ * then is there nothing left for another attempt.
  *
  * A reader that must get small pieces has a pipe with room for one, also for a file. */
 

@@ -62,6 +62,18 @@ test_a_job_runs_where_releases_agree (void)
   grid_await_no_strangers (grid);
 }
 
+/* Rank 0 gets it from mpiexec there. */
+static void
+test_standard_input_arrives (void)
+{
+  g_autoptr (Grid) grid = start_mixed ();
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *script = g_strdup_printf (
+      "test \"$(seq 9999 | '%s' run -q --host elm /usr/bin/tail -1)\" = 9999", infinity);
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
+}
+
 static void
 test_an_earlier_release_shares_no_folder (void)
 {
@@ -82,6 +94,7 @@ add_tests (void)
   g_test_add_func ("/releases/files-go-both-ways", test_files_go_both_ways);
   g_test_add_func ("/releases/a-job-runs-where-releases-agree",
                    test_a_job_runs_where_releases_agree);
+  g_test_add_func ("/releases/standard-input-arrives", test_standard_input_arrives);
   g_test_add_func ("/releases/an-earlier-release-shares-no-folder",
                    test_an_earlier_release_shares_no_folder);
 }

@@ -98,17 +98,22 @@ test_standard_input (void)
   grid_await_no_strangers (grid);
 }
 
-/* As one that ends at once does, in a script whose input is a pipe. This one prints for a while, so
- * that more comes after it has closed it. */
+/* One that closes it and goes on; then one that ends while more keeps coming, of which Open MPI
+ * would complain in two runs of three. What is not read stays with its writer. */
 static void
-test_closed_standard_input (void)
+test_unread_standard_input (void)
 {
+  static const char cases[]
+      = " run -q --wait --nodes 2'\n"
+        "cd /tmp; yes | $run /bin/sh -c 'exec <&-; head -c 4M /dev/zero' >/dev/null || exit 1\n"
+        "for i in 1 2 3 4 5; do\n"
+        "  yes | $run /usr/bin/head -1 >said 2>&1 && test \"$(cat said)\" = y || exit 2\n"
+        "done\n"
+        "(head -c 64M /dev/zero && touch fed) | $run /usr/bin/head -c 64M /dev/zero >/dev/null\n"
+        "test ! -e fed || exit 3\n";
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *script = g_strdup_printf (
-      "head -c 8M /dev/zero | '%s' run -q --nodes 2 /bin/sh -c 'exec <&-; head -c 4M /dev/zero' "
-      ">/dev/null",
-      infinity);
+  g_autofree char *script = g_strconcat ("run='", infinity, cases, NULL);
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
   grid_await_no_strangers (grid);
@@ -260,7 +265,7 @@ add_tests (void)
   g_test_add_func ("/system/run/own-program", test_ones_own_program);
   g_test_add_func ("/system/run/environment", test_environment);
   g_test_add_func ("/system/run/standard-input", test_standard_input);
-  g_test_add_func ("/system/run/closed-standard-input", test_closed_standard_input);
+  g_test_add_func ("/system/run/unread-standard-input", test_unread_standard_input);
   g_test_add_func ("/system/run/installed-program", test_an_installed_program);
   g_test_add_func ("/system/run/status", test_a_status_that_is_passed_on);
   g_test_add_func ("/system/run/bad-data", test_bad_data);
