@@ -241,30 +241,43 @@ fetch_input (const char *place, int to)
   return n >= 0;
 }
 
-/* Makes standard input a pipe that a process of its own fills. That kills the rank when the input
- * is cut off: it would take a part for the whole. */
+/* Makes standard input a pipe that a process of its own fills. When the input is cut off, that
+ * kills the rank's process group before the pipe closes: whoever reads would take a part for the
+ * whole. */
 static int
 begin_fetching_input (const char *place)
 {
   pid_t rank = getpid (), pid;
   int fds[2];
 
+  setpgid (0, 0);
   if (pipe (fds) != 0 || (pid = fork ()) < 0)
     return -1;
   if (pid == 0)
     {
       prctl (PR_SET_PDEATHSIG, SIGKILL);
       ignore_signals ();
-      dup2 (fds[1], STDIN_FILENO);
-      closefrom (STDOUT_FILENO);
-      if (getppid () == rank && !fetch_input (place, STDIN_FILENO))
-        kill (rank, SIGKILL);
-      _exit (0);
+      dup2 (fds[1], STDOUT_FILENO);
+      closefrom (STDERR_FILENO + 1);
+      if (getppid () != rank || fetch_input (place, STDOUT_FILENO))
+        _exit (0);
+      perror ("infinity-tee: standard input was cut off");
+      kill (0, SIGKILL);
+      _exit (1);
     }
   dup2 (fds[0], STDIN_FILENO);
   close (fds[0]);
   close (fds[1]);
   return 0;
+}
+
+/* Processes that are spawned have a rank 0 too. */
+static int
+is_first_rank (void)
+{
+  const char *rank = getenv ("OMPI_COMM_WORLD_RANK");
+
+  return rank && strcmp (rank, "0") == 0 && !getenv ("OMPI_PARENT_PORT");
 }
 
 static int
@@ -368,8 +381,8 @@ main (int argc, char **argv)
     return run_alone (argv[2], argv + 3);
   begin_copying (argv[1]);
 
-  const char *place = getenv ("INFINITY_STDIN"), *rank = getenv ("OMPI_COMM_WORLD_RANK");
-  if (place && rank && strcmp (rank, "0") == 0 && begin_fetching_input (place) != 0)
+  const char *place = getenv ("INFINITY_STDIN");
+  if (place && is_first_rank () && begin_fetching_input (place) != 0)
     {
       perror ("infinity-tee: standard input");
       return EXIT_NOT_RUN;

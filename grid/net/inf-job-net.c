@@ -303,6 +303,22 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer delivery)
   deliver (delivery, fd, fd, error);
 }
 
+/* Who asks again, as TCP does when an answer is lost, is refused: it would take the rest for all.
+ */
+static void
+deliver_stdin (Delivery *delivery, InfJobSeat *seat, guint source_index)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (source_index == INF_SANDBOX_FIRST_HOST_INDEX && seat->stdin_fd >= 0)
+    {
+      deliver (delivery, g_steal_fd (&seat->stdin_fd), -1, NULL);
+      return;
+    }
+  g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "no standard input is there for you");
+  deliver (delivery, -1, -1, error);
+}
+
 static InfJobSeat *
 find_receiver (InfJobNet *net, InfLinkIncoming *incoming, InfNetHeader *header, GError **error)
 {
@@ -338,7 +354,7 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   *delivery = (Delivery){ permit, incoming, g_object_ref (seat->cancellable) };
   gboolean is_launcher = seat->own_index == INF_SANDBOX_LAUNCHER_INDEX;
   if (is_launcher && header.destination_port == INF_JOB_STDIN_PORT)
-    deliver (delivery, g_steal_fd (&seat->stdin_fd), -1, NULL);
+    deliver_stdin (delivery, seat, header.source_index);
   else if (is_launcher && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
     {
       int fd = net->table_func (seat->job_id, seat->cancellable, net->table_data, &error);
@@ -507,8 +523,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
  * @seat: a launcher's, which has none yet
  * @fd: (transfer full): a file or a pipe
  *
- * The first who connects to %INF_JOB_STDIN_PORT gets what is read there. Others get an empty
- * stream: processes that are spawned have a rank 0 too.
+ * The first host gets what is read there when it connects to %INF_JOB_STDIN_PORT, once.
  */
 void
 inf_job_seat_offer_stdin (InfJobSeat *seat, int fd)

@@ -79,7 +79,7 @@ test_several_programs (void)
 static void
 test_free_slots_are_for_spawning (void)
 {
-  assert_prints ("infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 2>errors", "3 answered\n");
+  assert_prints ("yes | infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 2>errors", "3 answered\n");
 }
 
 static void

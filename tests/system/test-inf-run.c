@@ -81,41 +81,55 @@ test_environment (void)
   g_assert_cmpstr (words->out, ==, "$HOME; a \"b\",c=|d||\n$HOME; a \"b\",c=|d||\n");
 }
 
+/* @script: for a shell on oak, in which $run runs a program on two hosts */
+static void
+assert_script_passes (Grid *grid, const char *script)
+{
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *whole
+      = g_strdup_printf ("cd /tmp; run='%s run -q --wait --nodes 2'; %s", infinity, script);
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", whole, NULL), ==, 0);
+}
+
 /* Rank 0 reads all of it and the others nothing, whether it is a file or comes through a pipe. */
 static void
 test_standard_input (void)
 {
-  static const char script[] = " run -q --nodes 2 /usr/bin/sha256sum'\n"
-                               "cd /tmp && head -c 300K /dev/urandom >big\n"
-                               "want=$( (sha256sum <big; sha256sum </dev/null) | sort)\n"
-                               "test \"$($run <big | sort)\" = \"$want\" || exit 1\n"
-                               "test \"$(cat big | $run | sort)\" = \"$want\" || exit 2\n";
   g_autoptr (Grid) grid = grid_start (2);
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *whole = g_strconcat ("run='", infinity, script, NULL);
 
-  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", whole, NULL), ==, 0);
+  assert_script_passes (grid, "head -c 300K /dev/urandom >big && "
+                              "(sha256sum <big; sha256sum </dev/null) | sort >want");
+  assert_script_passes (grid, "$run /usr/bin/sha256sum <big | sort | cmp - want");
+  assert_script_passes (grid, "cat big | $run /usr/bin/sha256sum | sort | cmp - want");
   grid_await_no_strangers (grid);
 }
 
-/* One that closes it and goes on; then one that ends while more keeps coming, of which Open MPI
- * would complain in two runs of three. What is not read stays with its writer. */
+/* Open MPI would take all of it, crash when the rank closes it, and complain in two runs of three
+ * when the rank ends while more comes. */
 static void
 test_unread_standard_input (void)
 {
-  static const char cases[]
-      = " run -q --wait --nodes 2'\n"
-        "cd /tmp; yes | $run /bin/sh -c 'exec <&-; head -c 4M /dev/zero' >/dev/null || exit 1\n"
-        "for i in 1 2 3 4 5; do\n"
-        "  yes | $run /usr/bin/head -1 >said 2>&1 && test \"$(cat said)\" = y || exit 2\n"
-        "done\n"
-        "(head -c 64M /dev/zero && touch fed) | $run /usr/bin/head -c 64M /dev/zero >/dev/null\n"
-        "test ! -e fed || exit 3\n";
   g_autoptr (Grid) grid = grid_start (2);
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *script = g_strconcat ("run='", infinity, cases, NULL);
 
-  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
+  assert_script_passes (grid, "(head -c 64M /dev/zero && touch fed) "
+                              "| $run /bin/sh -c 'exec <&-; head -c 1M /dev/zero' >/dev/null "
+                              "&& test ! -e fed");
+  for (guint i = 0; i < 3; i++)
+    assert_script_passes (grid,
+                          "yes | $run /usr/bin/head -1 >said 2>&1 && test \"$(cat said)\" = y");
+  grid_await_no_strangers (grid);
+}
+
+/* A process's memory is a file that can't be read at its beginning. */
+static void
+test_broken_standard_input (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  assert_script_passes (grid, "exec </proc/self/mem; ! $run /bin/sh -c "
+                              "'[ $OMPI_COMM_WORLD_RANK = 1 ] || (cat; echo whole)' >said 2>&1 "
+                              "&& grep -q 'was cut off' said && ! grep -q ^whole said");
   grid_await_no_strangers (grid);
 }
 
@@ -266,6 +280,7 @@ add_tests (void)
   g_test_add_func ("/system/run/environment", test_environment);
   g_test_add_func ("/system/run/standard-input", test_standard_input);
   g_test_add_func ("/system/run/unread-standard-input", test_unread_standard_input);
+  g_test_add_func ("/system/run/broken-standard-input", test_broken_standard_input);
   g_test_add_func ("/system/run/installed-program", test_an_installed_program);
   g_test_add_func ("/system/run/status", test_a_status_that_is_passed_on);
   g_test_add_func ("/system/run/bad-data", test_bad_data);

@@ -37,7 +37,8 @@ set_fd (InfLinkDescriptor *descriptor, int fd, int mode)
     return;
   descriptor->is_ready = TRUE;
   descriptor->is_socket = S_ISSOCK (info.st_mode);
-  if (S_ISFIFO (info.st_mode) || S_ISCHR (info.st_mode))
+  descriptor->is_device = S_ISCHR (info.st_mode);
+  if (S_ISFIFO (info.st_mode) || descriptor->is_device)
     descriptor->fd = reopen_nonblocking (fd, mode);
 }
 
@@ -196,8 +197,8 @@ inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize si
     return INF_LINK_READ_END;
   if (errno == EAGAIN)
     return INF_LINK_READ_AGAIN;
-  /* A pseudo-terminal whose other side is closed says EIO. */
-  return errno == EIO ? INF_LINK_READ_END : INF_LINK_READ_BROKEN;
+  /* A pseudo-terminal whose other side is closed says EIO; of a file, that is a failure. */
+  return errno == EIO && from->is_device ? INF_LINK_READ_END : INF_LINK_READ_BROKEN;
 }
 
 static gssize

@@ -23,6 +23,7 @@ typedef struct
   InfLinkPump *pump;
   int fd;
   gboolean is_socket;
+  gboolean is_device;
   gboolean is_watched;
   gboolean is_ready;
   gboolean has_hung_up;

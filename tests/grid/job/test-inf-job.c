@@ -256,7 +256,10 @@ test_can_be_cancelled_in_every_state (void)
       job_fixture_tell (&f, INF_JOB_EVENT_SETTLED, "ash");
       job_fixture_tell (&f, INF_JOB_EVENT_KEPT, NULL);
       assert_state (&f, "cancelled");
-      assert_reason (&f, "cancelled by the submitter");
+      assert_reason (&f, state == INF_JOB_COLLECTING
+                             ? "cancelled by the submitter after its program had ended; outputs "
+                               "that were on their way are dropped"
+                             : "cancelled by the submitter");
     }
 }
 

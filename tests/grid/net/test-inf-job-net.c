@@ -282,6 +282,33 @@ test_carries_bytes_both_ways (Fixture *fixture, gconstpointer data)
 }
 
 static void
+ask_for_stdin (InfSandbox *from, guint own_port)
+{
+  const InfTcpSyn syn = { INF_SANDBOX_LAUNCHER_INDEX, INF_JOB_STDIN_PORT, own_port, 0 };
+
+  from->func (from, &syn, from->data);
+}
+
+static void
+test_gives_stdin_to_the_first_host_once (Fixture *fixture, gconstpointer data)
+{
+  Job *job = &fixture->jobs[0];
+  InfSandbox *host = job->sandboxes[1];
+  int fds[2];
+
+  g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
+  inf_job_seat_offer_stdin (job->seats[0], fds[0]);
+  ask_for_stdin (job->sandboxes[0], 40000);
+  wait_for_refusals (job, 1);
+  ask_for_stdin (host, 40000);
+  assert_passes (fds[1], get_connected (job, 2, 0), "input");
+  ask_for_stdin (host, 40001);
+  while (host->n_refused == 0)
+    g_main_context_iteration (NULL, TRUE);
+  close (fds[1]);
+}
+
+static void
 test_refuses_what_goes_out_beyond_the_limit (Fixture *fixture, gconstpointer data)
 {
   Job *job = &fixture->jobs[0];
@@ -451,6 +478,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/job-net/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("carries-bytes-both-ways", test_carries_bytes_both_ways);
+  ADD ("gives-stdin-to-the-first-host-once", test_gives_stdin_to_the_first_host_once);
   ADD ("refuses-what-goes-out-beyond-the-limit", test_refuses_what_goes_out_beyond_the_limit);
   ADD ("refuses-who-is-no-participant", test_refuses_who_is_no_participant);
   ADD ("rejects-what-comes-in-beyond-the-limit", test_rejects_what_comes_in_beyond_the_limit);
