@@ -31,6 +31,7 @@
 /* As much as one TLS record holds. */
 #define RECORD_BYTES 16384
 #define AUTOGROUP_WAIT_US 70000
+#define TIMEOUT_S 120
 
 static void
 fail (const char *what)
@@ -184,6 +185,8 @@ encrypt (int fd, int is_server)
 
   SSL_CTX_set_min_proto_version (context, TLS1_3_VERSION);
   SSL_CTX_set_ciphersuites (context, "TLS_AES_128_GCM_SHA256");
+  /* A ticket would make the wire readable with no data behind it, and the read wait for ever. */
+  SSL_CTX_set_num_tickets (context, 0);
   SSL_CTX_set_psk_server_callback (context, server_key);
   SSL_CTX_set_psk_client_callback (context, client_key);
   ssl = SSL_new (context);
@@ -251,6 +254,7 @@ main (int argc, char **argv)
       return 2;
     }
   signal (SIGPIPE, SIG_IGN);
+  alarm (TIMEOUT_S);
   connect_pair (plain);
   int wire = connect_wire (is_far ? NULL : argv[1], argv[argc - 1]);
   if (start_process ())
