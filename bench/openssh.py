@@ -11,7 +11,9 @@ STARTUP_S = 10
 
 
 def ensure(may_install):
-    """Installs OpenSSH's server where it is missing, when asked to; that needs root."""
+    """Installs OpenSSH's server where it is missing, when asked to."""
+    if os.geteuid() != 0:
+        sys.exit("OpenSSH's server, which this measures against, takes root: an ordinary user's lab has no second user for it")
     if os.path.exists(SSHD) and shutil.which("ssh"):
         return
     if not may_install:

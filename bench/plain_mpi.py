@@ -11,7 +11,9 @@ def write_agent(lab):
     with open(path, "w", encoding="utf-8") as file:
         file.write("#!/bin/sh\nhost=$1\nshift\ncase $host in\n")
         for host in lab.hosts:
-            file.write(f"{host}) exec {' '.join(lab.enter(host))} /bin/sh -c \"$*\" ;;\n")
+            # mpiexec is in the lab's user namespace already, and none can be entered twice
+            enter = [word for word in lab.enter(host) if word != "--user"]
+            file.write(f"{host}) exec {' '.join(enter)} /bin/sh -c \"$*\" ;;\n")
         file.write("esac\n")
     os.chmod(path, stat.S_IRWXU)
     return path
