@@ -172,9 +172,6 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
   add_words (argv, "mpiexec", "--leave-session-attached");
   /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
   add_words (argv, "--bind-to", "none");
-  /* Even the end of an empty input is a message, which may miss its daemon and be complained of. */
-  if (!launch->has_stdin)
-    add_words (argv, "--stdin", "none");
   if (is_dealt (launch))
     add_words (argv, "--map-by", "node");
   add_words (argv, "--host", hosts);

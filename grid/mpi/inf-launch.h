@@ -39,7 +39,6 @@ typedef struct
  * @env: (nullable) (array zero-terminated=1): NAME=VALUE, set for every rank
  * @further: (array length=n_further): programs whose ranks follow
  * @n_further: their number
- * @has_stdin: whether mpiexec is to pass its standard input on to rank 0
  * @mpi: (nullable): whose mpiexec it is; needed with @further
  */
 typedef struct
@@ -52,7 +51,6 @@ typedef struct
   const char *const *env;
   const InfLaunchCommand *further;
   guint n_further;
-  gboolean has_stdin;
   const InfOpenMpi *mpi;
 } InfLaunch;
 

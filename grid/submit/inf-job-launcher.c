@@ -253,7 +253,7 @@ inf_job_launcher_prepare_finish (InfJobLauncher *launcher, GAsyncResult *result,
 }
 
 static char **
-launch_argv (InfJobLauncher *self, gboolean has_stdin, GError **error)
+launch_argv (InfJobLauncher *self, GError **error)
 {
   InfJobSpec *spec = inf_job_get_spec (self->job);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -291,7 +291,6 @@ launch_argv (InfJobLauncher *self, gboolean has_stdin, GError **error)
     .env = (const char *const *)env,
     .further = further,
     .n_further = spec->commands->len,
-    .has_stdin = has_stdin,
     .mpi = self->mpi,
   };
   return inf_launch_argv (&launch, error);
@@ -444,7 +443,7 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable
 {
   g_autoptr (GTask) task = g_task_new (launcher, cancellable, callback, user_data);
   GError *error = NULL;
-  g_auto (GStrv) argv = launch_argv (launcher, stdin_fd >= 0, &error);
+  g_auto (GStrv) argv = launch_argv (launcher, &error);
   int fds[3] = { stdin_fd, -1, -1 };
   g_autoptr (GInputStream) output = argv ? open_output (&fds[1], &error) : NULL;
 

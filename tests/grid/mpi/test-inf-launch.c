@@ -17,10 +17,10 @@ test_argv (void)
 
   g_assert_no_error (error);
   g_autofree char *joined = g_strjoinv ("|", argv);
-  g_assert_cmpstr (joined, ==,
-                   "mpiexec|--leave-session-attached|--bind-to|none|--stdin|none|--host|10.77.0.2:"
-                   "2,10.77.1.44:1|"
-                   "-np|3|--wdir|/job|-x|SEED=a b'c\"d|/job/program|--input|my numbers.txt");
+  g_assert_cmpstr (
+      joined, ==,
+      "mpiexec|--leave-session-attached|--bind-to|none|--host|10.77.0.2:2,10.77.1.44:1|"
+      "-np|3|--wdir|/job|-x|SEED=a b'c\"d|/job/program|--input|my numbers.txt");
 }
 
 static void
