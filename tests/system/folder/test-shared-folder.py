@@ -207,10 +207,24 @@ def ranks_of_one_host_append_and_read(trial):
     assert len((trial.folder / "log").read_text().split()) == 600
 
 
-@test
-def readers_keep_up_with_a_writer(trial):
+def require_uncached_reads():
     if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 6):
         raise Skip("before Linux 6.6 all that is read is cached")
+
+
+@test
+def file_that_changed_under_a_reader_is_not_cached(trial):
+    require_uncached_reads()
+    printed = trial.run(2, trial.script(
+        "[ $R = 1 ] || { head -c 1M /dev/zero >large; touch made; await opened; echo >>large; touch changed; exit; }\n"
+        "await made; exec 3<large; touch opened; await changed; exec 3<&-\n"
+        "for i in {1..60}; do md5sum large >/dev/null; done; grep job0 /proc/net/dev"))
+    assert int(re.search(r"job0: *(\d+)", printed)[1]) > 60 << 20, printed
+
+
+@test
+def readers_keep_up_with_a_writer(trial):
+    require_uncached_reads()
     assert trial.run(3, "-n", "6", trial.program(HERE / "watched.py")).count("nothing wrong") == 4
 
 
