@@ -179,18 +179,18 @@ def measure_simulated(build_dir, rounds):
         runs = [map(float, subprocess.run([os.path.join(build_dir, "tests", "sim", "swarm"), str(n_hosts), str(seed)],
                                           stdout=subprocess.PIPE, check=False).stdout.split()) for seed in range(rounds)]
         claims = (("99 of 100 done", "<= 1.3"), ("all done", "<= 1.5"), ("sent by the origin", "<= 2"))
-        for (what, reach), values in zip(claims, zip(*runs), strict=True):
-            yield rows.Row(f"simulated, {n_hosts} hosts: {what}", "× one", max(values), None, None, reach, values)
+        for (what, limit), values in zip(claims, zip(*runs), strict=True):
+            yield rows.Row(f"simulated, {n_hosts} hosts: {what}", "× one", max(values), None, None, limit, values)
 
 
 def measure_outputs(build_dir, _):
     """The whole of `infinity run`, until the files are in the result."""
     with lab_grid.LabGrid(build_dir, 2) as lab:
         lab_grid.run([lab.infinity, "lab", "delay", "--name", lab.name, RECEIVER, "25"])
-        for n_files, reach in ((4096, "<= 10"), (20000, "<= 60")):
+        for n_files, limit in ((4096, "<= 10"), (20000, "<= 60")):
             begin = time.monotonic()
             lab.on(SENDER, lab.infinity, "run", "--wait", "--", "/bin/sh", "-c", f"head -c {n_files}K /dev/urandom | split -a4 -b1K")
-            yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms away", "s", time.monotonic() - begin, None, None, reach)
+            yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms away", "s", time.monotonic() - begin, None, None, limit)
 
 
 def measure_deaths(build_dir, _):

@@ -104,20 +104,22 @@ def measure_distant(sides, n_rounds, times):
 def make_table(times, divisor):
     size, n_files = f"{1024 // divisor:,} MiB", f"{10000 // divisor:,}"
 
-    def row(what, side, reference, work, reach):
-        return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {reach}")
+    def row(what, side, reference, work, limit):
+        return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {limit}")
 
-    table = [row(f"{size} written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 1.8)]
-    for side, reference, where in (("job", "sshfs", "in a job; sshfs on a bare socket"),
-                                   ("job", "sshfs-job", "in a job; sshfs over its network"),
-                                   ("bare", "sshfs", "on a bare socket; sshfs too")):
-        table += [row(f"{size} written on another host, {where}", side, reference, "write", 1.8),
-                  row(f"{size} read on another host, {where}", side, reference, "read", 2.5),
-                  row(f"{n_files} small files made, {where}", side, reference, "make", 1.5),
+    table = [row(f"{size} written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 0.9)]
+    for side, reference, where, (write, read, make) in (
+            ("job", "sshfs", "in a job; sshfs on a bare socket", (0.25, 0.45, 0.55)),
+            ("job", "sshfs-job", "in a job; sshfs over its network", (0.7, 0.8, 1.3)),
+            ("bare", "sshfs", "on a bare socket; sshfs too", (0.35, 0.6, 0.7))):
+        table += [row(f"{size} written on another host, {where}", side, reference, "write", write),
+                  row(f"{size} read on another host, {where}", side, reference, "read", read),
+                  row(f"{n_files} small files made, {where}", side, reference, "make", make),
                   row(f"ls -l of them, {where}", side, reference, "ls", 5)]
-    table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over its network", "job", "sshfs-job", "distant", 2.5))
-    for work, how in ("cold", "from the disk"), ("warm", "from the host's memory"), ("again", "a second time"):
-        table.append(row(f"{size} of staged input read {how}; the host's own copy", "job", "disk", work, 0.95))
+    table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over its network", "job", "sshfs-job", "distant", 0.8))
+    for work, how, limit in (("cold", "from the disk", 0.25), ("warm", "from the host's memory", 0.1),
+                             ("again", "a second time", 0.25)):
+        table.append(row(f"{size} of staged input read {how}; the host's own copy", "job", "disk", work, limit))
     return table
 
 

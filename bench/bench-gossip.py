@@ -214,17 +214,17 @@ def measure(sides, options):
     return found
 
 
-def compared(what, unit, ours, references, reach):
+def compared(what, unit, ours, references, limit):
     """A row for each reference, `{name: runs, or None where it was not measured}`."""
-    return [rows.Row(f"{what}; {name}", unit, max(ours), max(runs) if runs else None, None, reach, ours,
+    return [rows.Row(f"{what}; {name}", unit, max(ours), max(runs) if runs else None, None, limit, ours,
                      runs or (), "" if runs else "not installed")
             for name, runs in references.items()]
 
 
 def table_of(found, n):
-    def both(what, unit, reach, names, get):
+    def both(what, unit, limit, names, get):
         return compared(what, unit, get(found[Ours.name]),
-                        {name: get(found[name]) if name in found else None for name in names}, reach)
+                        {name: get(found[name]) if name in found else None for name in names}, limit)
 
     every = [Memberlist.name, Serf.name]
     table = []

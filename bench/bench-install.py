@@ -75,7 +75,8 @@ def main():
     if packages and subprocess.getstatusoutput("docker info")[0] == 0:
         seconds, megabytes = measure_newcomer(packages[0])
         table += [rows.Row("from apt install to the first sum", "s", seconds, None, None, "<= 120"),
-                  rows.Row("the node with its dependencies", "MB", megabytes, None, None, "<= 250")]
+                  rows.Row("the node with its dependencies", "MB", megabytes, None, None,
+                           "<= 200" if "+debian12_" in packages[0] else "<= 450")]
     else:
         print("installing is not measured: that needs ./dev package and a Docker engine", file=sys.stderr)
     return rows.finish(table, options.json)

@@ -73,11 +73,11 @@ def measure_ranks(options, lab):
     return [{"job": figures(run(job)), "relay": figures(run(relay))} for _ in range(options.rank_rounds)]
 
 
-def row(rounds, what, unit, reach, ours, side, theirs):
+def row(rounds, what, unit, limit, ours, side, theirs):
     return rows.Row(what, unit,
                     statistics.median(each["job"][ours] for each in rounds),
                     statistics.median(each[side][theirs] for each in rounds),
-                    statistics.median(each["job"][ours] / each[side][theirs] for each in rounds), reach,
+                    statistics.median(each["job"][ours] / each[side][theirs] for each in rounds), limit,
                     [each["job"][ours] for each in rounds], [each[side][theirs] for each in rounds])
 
 

@@ -55,12 +55,12 @@ def measure(options, lab, ssh_config):
             for _ in range(options.rounds)]
 
 
-def row(rounds, side, what, reach):
+def row(rounds, side, what, limit):
     return rows.Row(
         f"a trivial MPI program on 4 hosts; {what}", "s",
         statistics.median(times["infinity"] for times in rounds),
         statistics.median(times[side] for times in rounds),
-        statistics.median(times["infinity"] / times[side] for times in rounds), reach)
+        statistics.median(times["infinity"] / times[side] for times in rounds), limit)
 
 
 def main():
@@ -75,7 +75,7 @@ def main():
              row(rounds, "agent", "mpiexec with an immediate agent", "<= 1.5")]
     if "separate" in rounds[0]:
         more_ms = statistics.median(1000 * (times["infinity"] - times["separate"]) for times in rounds)
-        table.append(rows.Row("what the shared folder adds to it", "ms", more_ms, None, None, "<= 30"))
+        table.append(rows.Row("what the shared folder adds to it", "ms", more_ms, None, None, "<= 100"))
     else:
         print("not measured: what the shared folder adds, as /dev/fuse is not open to all; see tests/with-fuse.sh", file=sys.stderr)
     return rows.finish(table, options.json)

@@ -72,10 +72,10 @@ def main():
     program = os.path.join(os.path.abspath(options.build_dir), "bench", "busy-ranks")
     table = []
     with LabGrid(options.build_dir, n_hosts=3) as lab:
-        for kind, what, reach in (("compute", "computes", "<= 5"), ("stream", "streams between its ranks", "<= 10")):
+        for kind, what, limit in (("compute", "computes", "<= 5"), ("stream", "streams between its ranks", "<= 10")):
             runs = [lost_percent(lab, program, kind) for _ in range(options.rounds)]
             table.append(rows.Row(f"taken from a busy owner by a job that {what}", "%", max(runs),
-                                  None, None, reach, ours_runs=runs))
+                                  None, None, limit, ours_runs=runs))
     return rows.finish(table, options.json)
 
 

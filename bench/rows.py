@@ -1,9 +1,9 @@
 """What every benchmark prints: one row a claim, both sides and their ratio.
 
 A benchmark builds rows with Row, and ends with sys.exit(finish(rows, json)). With --json each row is one
-JSON object a line with the keys what, ours, reference, ratio, reach, holds; without it a table. Where
+JSON object a line with the keys what, ours, reference, ratio, limit, holds; without it a table. Where
 a side was measured several times there are ours_runs and reference_runs too; where it could not be
-measured, reference is null and reference_note says why. The exit status is 1 where a row falls short.
+measured, reference is null and reference_note says why. The exit status is 1 if a row is outside its limit.
 """
 
 import argparse
@@ -15,10 +15,10 @@ from typing import Callable, List, Optional, Sequence
 
 @dataclass
 class Row:
-    """One claim: `ours` and `reference` in `unit`, and what their `ratio` has to reach.
+    """One claim: `ours` and `reference` in `unit`, and the `limit` for their `ratio`.
 
-    Where there is no other side, or only their own figures count, `ratio` is None and `reach` is a
-    limit for `ours`, which is the worst of `ours_runs` then. `reference_note` stands in the place of
+    Where there is no other side, or only their own figures count, `ratio` is None and `limit`
+    applies to `ours`, which is the worst of `ours_runs` then. `reference_note` stands in the place of
     a reference that is None. `ours` is None where it did not come to an end: that does not hold.
     """
 
@@ -27,23 +27,23 @@ class Row:
     ours: Optional[float]
     reference: Optional[float]
     ratio: Optional[float]
-    reach: str  # ">= 1.6" or "<= 0.8"
+    limit: str  # ">= 1.6" or "<= 0.8"
     ours_runs: Sequence[float] = ()
     reference_runs: Sequence[float] = ()
     reference_note: str = ""
 
     @property
     def holds(self) -> bool:
-        sign, limit = self.reach.split()
+        sign, bound = self.limit.split()
         value = self.ours if self.ratio is None else self.ratio
         if value is None:
             return False
-        return value >= float(limit) if sign == ">=" else value <= float(limit)
+        return value >= float(bound) if sign == ">=" else value <= float(bound)
 
     def as_json(self) -> str:
         fields = {
             "what": f"{self.what} ({self.unit})", "ours": self.ours, "reference": self.reference,
-            "ratio": self.ratio, "reach": self.reach, "holds": self.holds,
+            "ratio": self.ratio, "limit": self.limit, "holds": self.holds,
             "ours_runs": list(self.ours_runs), "reference_runs": list(self.reference_runs),
             "reference_note": self.reference_note}
         optional = ("ours_runs", "reference_runs", "reference_note")
@@ -62,7 +62,7 @@ class Row:
         unit = " " + self.unit
         return (self.what, number(self.ours, unit, self.ours_runs),
                 number(self.reference, unit, self.reference_runs) or self.reference_note,
-                number(self.ratio, ""), self.reach, "yes" if self.holds else "NO")
+                number(self.ratio, ""), self.limit, "yes" if self.holds else "NO")
 
 
 def parser(description: str) -> argparse.ArgumentParser:
@@ -102,7 +102,7 @@ def finish(rows: List[Row], as_json: bool) -> int:
         for row in rows:
             print(row.as_json(), flush=True)
     else:
-        cells = [("what", "ours", "reference", "ratio", "reach", "holds")]
+        cells = [("what", "ours", "reference", "ratio", "limit", "holds")]
         cells += [row.as_cells() for row in rows]
         widths = [max(len(line[i]) for line in cells) for i in range(len(cells[0]))]
         for line in cells:

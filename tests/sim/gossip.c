@@ -18,7 +18,7 @@ static const GOptionEntry entries[] = {
   { "repeats", 0, 0, G_OPTION_ARG_INT, &n_repeats, "How often in each run, where it can (1)", "K" },
   { "minutes", 'm', 0, G_OPTION_ARG_DOUBLE, &minutes, "How long to watch, in virtual time", "M" },
   { "wan", 0, 0, G_OPTION_ARG_NONE, &is_wan, "Delays of up to 80 ms instead of a LAN's", NULL },
-  { "table", 0, 0, G_OPTION_ARG_NONE, &is_table, "Run all that has something to reach", NULL },
+  { "table", 0, 0, G_OPTION_ARG_NONE, &is_table, "Run every scenario that has a limit", NULL },
   { "max-nodes", 0, 0, G_OPTION_ARG_INT, &max_nodes, "Leave larger grids out of the table", "N" },
   { "max-runs", 0, 0, G_OPTION_ARG_INT, &max_runs, "Run no line of the table more often", "R" },
   { "json", 0, 0, G_OPTION_ARG_NONE, &is_json, "One JSON object a line", NULL },

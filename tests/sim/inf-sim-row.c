@@ -190,7 +190,7 @@ inf_sim_row_get_heading (void)
   static char heading[200];
 
   g_snprintf (heading, sizeof heading, COLUMNS, "scenario", "what", "nodes", "loss", "runs",
-              "complete", "min / median / max", "plain push", "reach", "");
+              "complete", "min / median / max", "plain push", "limit", "");
   return heading;
 }
 

@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* What has to be reached, and how it is measured. */
+/* The limits, and how each figure is measured. */
 typedef struct
 {
   const char *scenario;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Every scenario with few nodes: that it runs, ends, and says what it measured. The figures that
- * have to be reached are for bench/. */
+ * have limits are for bench/. */
 #define N_NODES 16
 
 static InfPopulation *population;
