@@ -41,6 +41,7 @@ add_job (JsonBuilder *json, const InfManifest *manifest)
   add_string (json, "summary", manifest->summary);
   add_string (json, "program", manifest->program);
   add_string (json, "program-sha256", manifest->program_sha256);
+  add_string (json, "program-path", manifest->program_path);
   json_builder_set_member_name (json, "args");
   json_builder_begin_array (json);
   for (char **arg = manifest->args; *arg; arg++)
@@ -72,6 +73,24 @@ add_hosts (JsonBuilder *json, const InfManifest *manifest)
       add_number (json, "slots", host->slots);
       add_number (json, "spent-ucredits", (gint64)host->spent_ucredits);
       add_string (json, "statement", statement);
+      json_builder_end_object (json);
+    }
+  json_builder_end_array (json);
+}
+
+static void
+add_inputs (JsonBuilder *json, const InfManifest *manifest)
+{
+  json_builder_set_member_name (json, "inputs");
+  json_builder_begin_array (json);
+  for (guint i = 0; i < manifest->inputs->len; i++)
+    {
+      const InfManifestInput *input = manifest->inputs->pdata[i];
+      g_autofree char *sha256 = inf_sha256_to_hex (input->sha256);
+      json_builder_begin_object (json);
+      add_string (json, "path", input->path);
+      add_number (json, "size-bytes", (gint64)input->size_bytes);
+      add_string (json, "sha256", sha256);
       json_builder_end_object (json);
     }
   json_builder_end_array (json);
@@ -155,6 +174,7 @@ inf_manifest_to_json (const InfManifest *manifest)
   add_number (json, "infinity-manifest", FORMAT);
   add_job (json, manifest);
   add_hosts (json, manifest);
+  add_inputs (json, manifest);
   add_outputs (json, manifest);
   if (manifest->n_missing > 0)
     add_missing (json, manifest);
@@ -291,6 +311,7 @@ read_job (Reader *reader, InfManifest *manifest)
       || !get_string_or_null (reader, "summary", &manifest->summary)
       || !get_string (reader, "program", &manifest->program)
       || !get_string_or_null (reader, "program-sha256", &manifest->program_sha256)
+      || !get_string_or_null (reader, "program-path", &manifest->program_path)
       || !read_args (reader, manifest) || !get_number (reader, "nodes", G_MAXINT, &nodes)
       || !get_number (reader, "slots", G_MAXINT, &slots)
       || !get_number (reader, "submitted-unix-us", G_MAXINT64, &manifest->submitted_unix_us)
@@ -325,6 +346,27 @@ read_host (Reader *reader, InfManifest *manifest)
       guchar *data = g_base64_decode (statement, &size);
       host->statement = g_bytes_new_take (data, size);
     }
+  return TRUE;
+}
+
+static gboolean
+read_input (Reader *reader, InfManifest *manifest)
+{
+  g_autofree char *path = NULL, *hex = NULL;
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  gint64 size_bytes;
+
+  if (!get_string (reader, "path", &path) || !get_string (reader, "sha256", &hex)
+      || !get_number (reader, "size-bytes", G_MAXINT64, &size_bytes))
+    return FALSE;
+  if (!inf_job_path_is_safe (path) || inf_manifest_find_input (manifest, path)
+      || !inf_sha256_from_hex (hex, sha256))
+    {
+      g_set_error_literal (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
+                           "the manifest has a duplicate input, or an invalid path or hash");
+      return FALSE;
+    }
+  inf_manifest_add_input (manifest, path, sha256, (guint64)size_bytes);
   return TRUE;
 }
 
@@ -455,6 +497,7 @@ inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
   reader.object = json_node_get_object (root);
   if (read_job (&reader, manifest)
       && read_objects (&reader, "hosts", MAX_HOSTS, "host", read_host, manifest)
+      && read_objects (&reader, "inputs", INF_FILE_LIST_MAX_FILES, "input", read_input, manifest)
       && read_objects (&reader, "outputs", INF_MANIFEST_MAX_OUTPUTS, "output", read_output,
                        manifest)
       && (!has_member (&reader, "missing") || read_all_missing (&reader, manifest)))

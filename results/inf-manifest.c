@@ -13,6 +13,15 @@ host_free (gpointer data)
 }
 
 static void
+input_free (gpointer data)
+{
+  InfManifestInput *input = data;
+
+  g_free (input->path);
+  g_free (input);
+}
+
+static void
 output_free (gpointer data)
 {
   InfManifestOutput *output = data;
@@ -44,6 +53,7 @@ inf_manifest_new (void)
 
   manifest->args = g_new0 (char *, 1);
   manifest->hosts = g_ptr_array_new_with_free_func (host_free);
+  manifest->inputs = g_ptr_array_new_with_free_func (input_free);
   manifest->outputs = g_ptr_array_new_with_free_func (output_free);
   manifest->missing = g_ptr_array_new_with_free_func (missing_free);
   return manifest;
@@ -61,8 +71,10 @@ inf_manifest_free (InfManifest *manifest)
   g_free (manifest->summary);
   g_free (manifest->program);
   g_free (manifest->program_sha256);
+  g_free (manifest->program_path);
   g_strfreev (manifest->args);
   g_ptr_array_unref (manifest->hosts);
+  g_ptr_array_unref (manifest->inputs);
   g_ptr_array_unref (manifest->outputs);
   g_ptr_array_unref (manifest->missing);
   g_free (manifest);
@@ -87,16 +99,19 @@ inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id, const ch
   return host;
 }
 
+G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestInput, path) == 0);
+G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestOutput, path) == 0);
+
+/* @files: inputs or outputs */
 static guint
-find_place (const InfManifest *manifest, const char *path, gboolean *ret_is_there)
+find_place (const GPtrArray *files, const char *path, gboolean *ret_is_there)
 {
-  guint low = 0, high = manifest->outputs->len;
+  guint low = 0, high = files->len;
 
   while (low < high)
     {
       guint middle = low + (high - low) / 2;
-      const InfManifestOutput *output = manifest->outputs->pdata[middle];
-      int order = strcmp (output->path, path);
+      int order = strcmp (*(char **)files->pdata[middle], path);
       if (order == 0)
         {
           *ret_is_there = TRUE;
@@ -112,6 +127,43 @@ find_place (const InfManifest *manifest, const char *path, gboolean *ret_is_ther
 }
 
 /**
+ * inf_manifest_add_input:
+ * @path: relative to the job's folder
+ *
+ * Keeps the inputs sorted. An input with the same path is replaced.
+ */
+void
+inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sha256[32],
+                        guint64 size_bytes)
+{
+  gboolean is_there;
+  guint place = find_place (manifest->inputs, path, &is_there);
+  InfManifestInput *input = g_new0 (InfManifestInput, 1);
+
+  input->path = g_strdup (path);
+  memcpy (input->sha256, sha256, sizeof input->sha256);
+  input->size_bytes = size_bytes;
+  if (is_there)
+    g_ptr_array_remove_index (manifest->inputs, place);
+  g_ptr_array_insert (manifest->inputs, (int)place, input);
+}
+
+/**
+ * inf_manifest_find_input:
+ * @path: relative to the job's folder
+ *
+ * Returns: (transfer none) (nullable): the file that was submitted with that path
+ */
+const InfManifestInput *
+inf_manifest_find_input (const InfManifest *manifest, const char *path)
+{
+  gboolean is_there;
+  guint place = find_place (manifest->inputs, path, &is_there);
+
+  return is_there ? manifest->inputs->pdata[place] : NULL;
+}
+
+/**
  * inf_manifest_find_output:
  * @manifest: a manifest
  * @path: relative to the result's folder
@@ -122,7 +174,7 @@ const InfManifestOutput *
 inf_manifest_find_output (const InfManifest *manifest, const char *path)
 {
   gboolean is_there;
-  guint place = find_place (manifest, path, &is_there);
+  guint place = find_place (manifest->outputs, path, &is_there);
 
   return is_there ? manifest->outputs->pdata[place] : NULL;
 }
@@ -139,7 +191,7 @@ inf_manifest_has_below (const InfManifest *manifest, const char *path)
 {
   g_autofree char *first = g_strconcat (path, "/", NULL);
   gboolean is_there;
-  guint place = find_place (manifest, first, &is_there);
+  guint place = find_place (manifest->outputs, first, &is_there);
 
   return place < manifest->outputs->len
          && g_str_has_prefix (((InfManifestOutput *)manifest->outputs->pdata[place])->path, first);
@@ -162,7 +214,7 @@ inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerI
                          const guint8 sha256[32], guint64 size_bytes)
 {
   gboolean is_there;
-  guint place = find_place (manifest, path, &is_there);
+  guint place = find_place (manifest->outputs, path, &is_there);
   InfManifestOutput *output;
 
   if (is_there)

@@ -29,6 +29,21 @@ typedef struct
 } InfManifestHost;
 
 /**
+ * InfManifestInput:
+ * @path: relative to the job's folder
+ * @sha256: the content that was submitted
+ * @size_bytes: its length
+ *
+ * A regular file that was in the job's folder before the first attempt started.
+ */
+typedef struct
+{
+  char *path;
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  guint64 size_bytes;
+} InfManifestInput;
+
+/**
  * InfManifestOutput:
  * @path: relative to the result's folder
  * @host: the peer that made it and stated hash and size
@@ -71,6 +86,7 @@ typedef struct
  * @summary: (nullable): the program's own summary
  * @program: name or path
  * @program_sha256: (nullable): its content in hex
+ * @program_path: (nullable): its path in the job's folder; %NULL unless it is the submitter's own
  * @args: (array zero-terminated=1): its arguments
  * @nodes: hosts it ran on
  * @slots: slots on each
@@ -79,6 +95,7 @@ typedef struct
  * @ended_unix_us: when it ended
  * @spent_ucredits: over all attempts
  * @hosts: (element-type InfManifestHost): rank 0's first
+ * @inputs: (element-type InfManifestInput): sorted by path; without the program
  * @outputs: (element-type InfManifestOutput): sorted by path
  * @missing: (element-type InfManifestMissing): the first of what the job left and nobody could
  * bring here
@@ -95,6 +112,7 @@ typedef struct
   char *summary;
   char *program;
   char *program_sha256;
+  char *program_path;
   char **args;
   guint nodes;
   guint slots;
@@ -103,6 +121,7 @@ typedef struct
   gint64 ended_unix_us;
   guint64 spent_ucredits;
   GPtrArray *hosts;
+  GPtrArray *inputs;
   GPtrArray *outputs;
   GPtrArray *missing;
   guint64 n_missing;
@@ -113,6 +132,9 @@ void inf_manifest_free (InfManifest *manifest);
 
 InfManifestHost *inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id,
                                         const char *name);
+void inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sha256[32],
+                             guint64 size_bytes);
+const InfManifestInput *inf_manifest_find_input (const InfManifest *manifest, const char *path);
 InfManifestOutput *inf_manifest_add_output (InfManifest *manifest, const char *path,
                                             const InfPeerId *host, const guint8 sha256[32],
                                             guint64 size_bytes);

@@ -178,6 +178,8 @@ describe_job (InfJob *job)
   manifest->program = g_strdup (spec->program);
   if (inf_job_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
+  if (spec->kind == INF_PROGRAM_OWN)
+    manifest->program_path = inf_job_spec_program_name (spec);
   g_strfreev (manifest->args);
   manifest->args = g_strdupv (spec->args);
   manifest->nodes = inf_job_get_hosts (job)->len;
@@ -195,6 +197,7 @@ typedef struct
   InfResults *results;
   InfStore *store;
   InfManifest *manifest;
+  GBytes *inputs;     /* an encoded InfFileList; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart, of the last attempt */
   GPtrArray *earlier; /* the same of those before; their hosts come last in the manifest */
   GHashTable *rounds; /* a path → the latest round that left something there */
@@ -212,6 +215,7 @@ writing_free (gpointer data)
   Writing *writing = data;
 
   inf_manifest_free (writing->manifest);
+  g_clear_pointer (&writing->inputs, g_bytes_unref);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
   g_hash_table_unref (writing->rounds);
@@ -291,12 +295,31 @@ is_written (Writing *writing)
   return TRUE;
 }
 
+/* A lost list of inputs is no reason to lose the outputs too. */
+static void
+add_inputs (Writing *writing)
+{
+  g_autoptr (InfFileList) inputs
+      = writing->inputs ? inf_file_list_decode (writing->inputs, NULL) : NULL;
+
+  for (guint i = 0; inputs && i < inputs->files->len; i++)
+    {
+      const InfListedFile *file = inputs->files->pdata[i];
+
+      if (file->kind == INF_LISTED_FILE
+          && g_strcmp0 (file->path, writing->manifest->program_path) != 0)
+        inf_manifest_add_input (writing->manifest, file->path, file->object.sha256,
+                                file->object.size_bytes);
+    }
+}
+
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
   InfManifest *manifest = writing->manifest;
   guint n_last = manifest->hosts->len - writing->earlier->len;
 
+  add_inputs (writing);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfManifestHost *host = manifest->hosts->pdata[i];
@@ -531,6 +554,7 @@ keep (InfJob *job, GTask *task, gpointer writer)
   writing->results = inf_results_ref (self->results);
   writing->store = inf_store_ref (self->store);
   writing->manifest = describe_job (job);
+  writing->inputs = inf_job_store_get_inputs (self->job_store, inf_job_get_id_text (job), NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);

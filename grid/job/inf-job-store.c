@@ -24,6 +24,7 @@ static const char *const versions[] = {
   "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
   "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
   "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL);"
+  "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
   "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);",
   /* the reason for programs, NULL for none */
   "ALTER TABLE jobs ADD COLUMN cause BLOB;",
@@ -58,6 +59,8 @@ static const char indices[]
 /* What a crash may have left of jobs that are kept */
 static const char forget_parts[]
     = "DELETE FROM parts WHERE job NOT IN"
+      " (SELECT id FROM jobs WHERE finished = 0 OR unkept IS NOT NULL);"
+      "DELETE FROM inputs WHERE job NOT IN"
       " (SELECT id FROM jobs WHERE finished = 0 OR unkept IS NOT NULL);";
 
 /**
@@ -147,17 +150,24 @@ bind_variant (InfDbStatement *statement, int index, GVariant *value)
                        SQLITE_TRANSIENT);
 }
 
-/* Its result is written, and has copies of its own. */
+/* @sql: has the job's id as its only parameter */
 static gboolean
-forget_parts_of (InfJobStore *store, InfJob *job, GError **error)
+run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "DELETE FROM parts WHERE job = ?1", error);
+  g_autoptr (InfDbStatement) statement = inf_db_prepare (store->db, sql, error);
 
   if (!statement)
     return FALSE;
   sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
   return inf_db_step (store->db, statement, NULL, error);
+}
+
+/* Its result is written, and has copies of its own. */
+static gboolean
+forget_parts_of (InfJobStore *store, InfJob *job, GError **error)
+{
+  return run_for_job (store, "DELETE FROM parts WHERE job = ?1", job, error)
+         && run_for_job (store, "DELETE FROM inputs WHERE job = ?1", job, error);
 }
 
 /**
@@ -482,6 +492,53 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
     return FALSE;
   sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
   return inf_db_step (store->db, statement, NULL, error);
+}
+
+/**
+ * inf_job_store_put_inputs:
+ * @job_id: a whole id
+ * @files: the job's inputs, encoded by inf_file_list_encode()
+ * @error: as inf_db_fail()
+ *
+ * The list is deleted once the job has ended and its result is saved.
+ */
+gboolean
+inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files, GError **error)
+{
+  g_autoptr (InfDbStatement) statement
+      = inf_db_prepare (store->db, "INSERT OR REPLACE INTO inputs VALUES (?1, ?2)", error);
+
+  if (!statement)
+    return FALSE;
+  sqlite3_bind_text (statement, 1, job_id, -1, SQLITE_TRANSIENT);
+  inf_db_bind_bytes (statement, 2, files);
+  return inf_db_step (store->db, statement, NULL, error);
+}
+
+/**
+ * inf_job_store_get_inputs:
+ * @job_id: a whole id
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the list that inf_job_store_put_inputs() saved
+ */
+GBytes *
+inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error)
+{
+  g_autoptr (InfDbStatement) statement
+      = inf_db_prepare (store->db, "SELECT files FROM inputs WHERE job = ?1", error);
+  gboolean has_row;
+
+  if (!statement)
+    return NULL;
+  sqlite3_bind_text (statement, 1, job_id, -1, SQLITE_TRANSIENT);
+  if (!inf_db_step (store->db, statement, &has_row, error))
+    return NULL;
+  GBytes *files = has_row ? inf_db_get_bytes (statement, 0) : NULL;
+  if (!files)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                         "the list of the job's inputs is missing");
+  return files;
 }
 
 void

@@ -415,6 +415,14 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       GPtrArray *hosts = inf_job_get_hosts (self->job);
       InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = answer->round };
 
+      const char *id = inf_job_get_id_text (self->job);
+      g_autoptr (GBytes) inputs = inf_job_store_get_inputs (self->context->job_store, id, NULL);
+      if (staged && !inputs)
+        {
+          inputs = inf_file_list_encode (staged->files);
+          if (!inf_job_store_put_inputs (self->context->job_store, id, inputs, &error))
+            g_clear_pointer (&staged, inf_staged_files_free);
+        }
       self->staged = g_steal_pointer (&staged);
       for (guint i = 0; self->staged && i < hosts->len; i++)
         stage_one (self, answer->round, hosts->pdata[i]);

@@ -20,6 +20,9 @@ sample (void)
   manifest->nodes = 4;
   manifest->spent_ucredits = G_MAXINT64;
   inf_manifest_add_host (manifest, &oak, "oak")->slots = 2;
+  manifest->program_path = g_strdup ("a.out");
+  inf_manifest_add_input (manifest, "mesh/z", (const guint8[32]){ 0xff }, 7);
+  inf_manifest_add_input (manifest, "in", sha256, 1);
   inf_manifest_add_output (manifest, "b", &oak, sha256, 5);
   inf_manifest_add_output (manifest, "a", &oak, sha256, 0);
   return manifest;
@@ -39,6 +42,10 @@ test_round_trip (void)
   g_assert_cmpstr (copy->reason, ==, manifest->reason);
   g_assert_cmpuint (copy->spent_ucredits, ==, G_MAXINT64);
   g_assert_cmpstr (((InfManifestOutput *)copy->outputs->pdata[0])->path, ==, "a");
+  g_assert_cmpstr (copy->program_path, ==, "a.out");
+  g_assert_cmpuint (inf_manifest_find_input (copy, "mesh/z")->sha256[0], ==, 0xff);
+  g_assert_cmpuint (inf_manifest_find_input (copy, "in")->size_bytes, ==, 1);
+  g_assert_null (inf_manifest_find_input (copy, "a"));
 }
 
 static void
@@ -80,6 +87,8 @@ test_refuses_what_is_missing_or_wrong (void)
   assert_refused ("\"path\" : \"b\"", "\"path\" : \"../b\"");
   assert_refused ("\"path\" : \"b\"", "\"path\" : \"a\"");
   assert_refused ("\"sha256\" : \"0", "\"sha256\" : \"x");
+  assert_refused ("\"mesh/z\"", "\"../z\"");
+  assert_refused ("\"mesh/z\"", "\"in\"");
   assert_refused ("\"outputs\" : [", "\"outputs\" : [ 1,");
   assert_refused ("{", "[");
 }
