@@ -69,9 +69,12 @@ class Lab:
         return self
 
     def __exit__(self, *_):
-        subprocess.run([self.infinity, "lab", "stop", "--name", self.name], check=False,
-                       start_new_session=True)
+        stopped = subprocess.run([self.infinity, "lab", "stop", "--name", self.name], check=False,
+                                 start_new_session=True)
         self._temporary.cleanup()
+        # The status is 1 if a node crashed. An exception that is under way must not be hidden.
+        if stopped.returncode != 0 and sys.exc_info()[0] is None:
+            sys.exit(stopped.returncode)
 
     def _prepare(self):
         """What a kind of lab does once its hosts are up."""

@@ -4,6 +4,9 @@
 
 G_BEGIN_DECLS
 
+/* In a host's directory: one line for each crash of its node. */
+#define INF_LAB_CRASHES_FILE "crashes"
+
 char *inf_lab_dirs_base (void);
 char *inf_lab_dirs_lab (const char *name);
 char *inf_lab_dirs_host (const char *lab_dir, const char *host);

@@ -8,11 +8,13 @@
 #include "lab/inf-lab-names.h"
 
 #include <errno.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define REQUEST_TIMEOUT_MS 60000
 #define START_TIMEOUT_MS 120000
+#define LOG_EXCERPT_BYTES 8192
 
 static InfLab *
 lab_new (const char *name, guint n_hosts)
@@ -179,22 +181,74 @@ inf_lab_open (const char *name, GError **error)
   return lab_new (name, (guint)g_variant_n_children (status));
 }
 
+/* Returns: (nullable): the line of LOG at which the first sanitizer report starts */
+static const char *
+find_sanitizer_report (const char *log, gsize size)
+{
+  static const char *const markers[] = { "ERROR: AddressSanitizer", "ERROR: LeakSanitizer",
+                                         "AddressSanitizer:DEADLYSIGNAL", ": runtime error: " };
+  const char *first = NULL;
+
+  for (guint i = 0; i < G_N_ELEMENTS (markers); i++)
+    {
+      const char *found = memmem (log, size, markers[i], strlen (markers[i]));
+
+      if (found && (!first || found < first))
+        first = found;
+    }
+  while (first && first > log && first[-1] != '\n')
+    first--;
+  return first;
+}
+
+static void
+append_crashes (InfLab *lab, const char *host, GString *report)
+{
+  g_autofree char *dir = inf_lab_dirs_host (lab->dir, host);
+  g_autofree char *home = inf_lab_dup_infinity_home (lab, host);
+  g_autofree char *crashes_path = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
+  g_autofree char *log_path = g_build_filename (home, "daemon.log", NULL);
+  g_autofree char *crashes = NULL, *log = NULL;
+  const char *excerpt = NULL;
+  gsize log_size = 0;
+
+  if (g_file_get_contents (log_path, &log, &log_size, NULL))
+    excerpt = find_sanitizer_report (log, log_size);
+  if (g_file_get_contents (crashes_path, &crashes, NULL, NULL))
+    g_string_append (report, crashes);
+  if (!excerpt && log && crashes && *crashes)
+    excerpt = log + log_size - MIN (log_size, LOG_EXCERPT_BYTES);
+  if (excerpt && *excerpt)
+    g_string_append_printf (report, "daemon.log on %s:\n%.*s\n", host, LOG_EXCERPT_BYTES, excerpt);
+}
+
 /**
  * inf_lab_stop:
  * @lab: a lab
- * @error: return location
+ * @error: %INF_ERROR_FAILED, with an excerpt of the log, if a node died from a signal other than
+ *   SIGKILL or logged a sanitizer report while the lab ran; the lab is stopped all the same
  *
- * Ends it: kills everything in its hosts and removes their files.
+ * Kills everything in the lab's hosts and removes their files.
  *
- * Returns: whether all is gone
+ * Returns: whether the lab is gone and no node crashed
  */
 gboolean
 inf_lab_stop (InfLab *lab, GError **error)
 {
-  g_autoptr (GVariant) reply = inf_lab_ask (lab, "stop", 0, 0, 0, error);
+  g_autoptr (GString) crashes = g_string_new (NULL);
+  g_autoptr (GVariant) reply = NULL;
 
+  for (guint i = 0; i < lab->n_hosts; i++)
+    append_crashes (lab, lab->hosts[i], crashes);
+  reply = inf_lab_ask (lab, "stop", 0, 0, 0, error);
   inf_lab_dirs_sweep ();
-  return reply != NULL;
+  if (!reply)
+    return FALSE;
+  if (crashes->len == 0)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "the lab is stopped, but a node crashed:\n%s",
+               g_strchomp (crashes->str));
+  return FALSE;
 }
 
 /**

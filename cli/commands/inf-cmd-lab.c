@@ -335,7 +335,8 @@ static const Subcommand subcommands[] = {
     run_on_host },
   { "boot", "HOST", "start a host that is down", "Its home is as it was, its /tmp is empty.", 1, 1,
     run_on_host },
-  { "stop", "", "end a lab, and remove all that was in it", NULL, 0, 0, run_stop },
+  { "stop", "", "end a lab, and remove all that was in it",
+    "The exit status is 1 if a node crashed while the lab ran.", 0, 0, run_stop },
 };
 
 static void

@@ -1,14 +1,18 @@
 #include "lab/host/inf-lab-init.h"
 
+#include "common/inf-error.h"
 #include "lab/host/inf-lab-link.h"
+#include "lab/inf-lab-dirs.h"
 #include "lab/inf-lab-message.h"
 #include "lab/host/inf-lab-mounts.h"
 #include "lab/inf-lab-names.h"
 #include "lab/host/inf-lab-spawn.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -39,6 +43,7 @@ typedef struct
   int keeper_fd;
   int listen_fd;
   int signal_fd;
+  int crashes_fd;
   char *name;
   GArray *commands; /* (element-type Command), those whose process has not ended */
 } Init;
@@ -70,10 +75,20 @@ set_up_host (Init *init, GVariant *config, GError **error)
   g_autofree const char **share = NULL;
   g_autofree const char **outside = NULL;
   g_autofree char *address = NULL;
+  g_autofree char *crashes = NULL;
 
   g_variant_get (config, "(u&s&s&s^a&su^a&s)", &index, &init->name, &dir, &etc_hosts, &share,
                  &router, &outside);
   init->name = g_strdup (init->name);
+  /* The host's mounts hide this directory, so the file is opened first. */
+  crashes = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
+  init->crashes_fd = open (crashes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  if (init->crashes_fd < 0)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", crashes,
+                   g_strerror (errno));
+      return FALSE;
+    }
   address = inf_lab_names_address (index);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));
@@ -203,25 +218,52 @@ handle_command (Init *init, guint index)
     }
 }
 
-/* Whoever loses its parent in the host becomes a child of this process. */
+/* The next command would restart a crashed node, and no one would notice. SIGKILL is not a crash:
+ * it is how a power failure is simulated. CHILD is still a zombie, so its name can be read. */
+static void
+record_crash (Init *init, const siginfo_t *child)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/%d/comm", child->si_pid);
+  g_autofree char *name = NULL;
+
+  if (child->si_code == CLD_EXITED || child->si_status == SIGKILL)
+    return;
+  if (g_file_get_contents (path, &name, NULL, NULL) && g_str_equal (name, "infinityd\n"))
+    dprintf (init->crashes_fd, "infinityd on %s died from signal %d (%s)\n", init->name,
+             child->si_status, g_strsignal (child->si_status));
+}
+
+static void
+report_exit (Init *init, GPid pid, int status)
+{
+  for (guint i = 0; i < init->commands->len; i++)
+    {
+      Command *command = &g_array_index (init->commands, Command, i);
+
+      if (command->pid != pid)
+        continue;
+      say (command->fd, "exited", status);
+      close (command->fd);
+      g_array_remove_index_fast (init->commands, i);
+      return;
+    }
+}
+
+/* Orphaned processes, such as nodes, become children of this process too. */
 static void
 reap (Init *init)
 {
-  int status;
-  GPid pid;
+  while (TRUE)
+    {
+      siginfo_t child = { 0 };
+      int status;
 
-  while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
-    for (guint i = 0; i < init->commands->len; i++)
-      {
-        Command *command = &g_array_index (init->commands, Command, i);
-
-        if (command->pid != pid)
-          continue;
-        say (command->fd, "exited", status);
-        close (command->fd);
-        g_array_remove_index_fast (init->commands, i);
-        break;
-      }
+      if (waitid (P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0 || child.si_pid == 0)
+        return;
+      record_crash (init, &child);
+      if (waitpid (child.si_pid, &status, 0) == child.si_pid)
+        report_exit (init, child.si_pid, status);
+    }
 }
 
 static void

@@ -37,6 +37,7 @@ system_tests = {
   'inf-chat-faults': [],
   'inf-containment': [],
   'inf-contract': [],
+  'inf-crash': [],
   'inf-credits': [],
   'inf-crowded': [],
   'inf-discovery': [],

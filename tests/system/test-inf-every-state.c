@@ -69,17 +69,15 @@ go_on (void)
   g_unlink (path);
 }
 
-/* The next command would start a node that has crashed, and the job would survive that too. */
 static void
-expect_no_crash (const char *host)
+expect_no_logged_error (const char *host)
 {
   g_autofree char *report = NULL;
 
-  lab_fixture_sh (
-      grid->lab, host,
-      "grep -av 'disk is full' $INFINITY_HOME/daemon.log | "
-      "grep -aE -A 60 'Sanitizer|runtime error|CRITICAL|assertion|bill can.t be recorded'",
-      &report);
+  lab_fixture_sh (grid->lab, host,
+                  "grep -av 'disk is full' $INFINITY_HOME/daemon.log | "
+                  "grep -aE -A 60 'CRITICAL|bill can.t be recorded'",
+                  &report);
   g_assert_cmpstr (report, ==, "");
 }
 
@@ -93,8 +91,8 @@ expect_done (void)
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "cmp /tmp/numbers /tmp/out/copy", NULL), ==,
                    0);
   grid_await_clean (grid);
-  expect_no_crash ("oak");
-  expect_no_crash ("elm");
+  expect_no_logged_error ("oak");
+  expect_no_logged_error ("elm");
   g_clear_pointer (&submitting, inf_lab_process_free);
 }
 
