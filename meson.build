@@ -43,6 +43,17 @@ add_project_arguments(
     '-Wno-unused-parameter', '-Wno-missing-field-initializers', '-fno-strict-aliasing'),
   language: 'c')
 
+add_project_arguments(
+  cc.get_supported_arguments('-fstack-protector-strong', '-fstack-clash-protection'),
+  language: 'c')
+add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
+
+# FORTIFY needs optimization and hides errors from AddressSanitizer. A packager's own level is kept.
+if (get_option('optimization') not in ['plain', '0'] and not get_option('sanitize')
+    and not ' '.join(get_option('c_args')).contains('_FORTIFY_SOURCE'))
+  add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
+endif
+
 if get_option('sanitize')
   add_project_arguments('-fsanitize=address,undefined', '-fno-omit-frame-pointer',
     '-fno-sanitize-recover=undefined', language: 'c')
@@ -59,6 +70,9 @@ config.set10('HAVE_LIBSECRET', secret_dep.found())
 configure_file(output: 'config.h', configuration: config)
 
 root_inc = include_directories('.')
+# Meson precompiles a header once for each target, so only libraries with many sources gain from it.
+gio_pch = meson.current_source_dir() / 'common/pch/inf-gio-pch.h'
+gtk_pch = meson.current_source_dir() / 'widgets/pch/inf-gtk-pch.h'
 gnome = import('gnome')
 i18n = import('i18n')
 

@@ -48,6 +48,7 @@ cli_src = files(
 cli_deps = [node_client_dep, json_dep, lab_dep, math_dep]
 
 cli_lib = static_library('inf-cli', cli_src,
+  c_pch: gio_pch,
   include_directories: root_inc, dependencies: cli_deps)
 cli_dep = declare_dependency(
   link_with: cli_lib, include_directories: root_inc, dependencies: cli_deps)

@@ -64,6 +64,7 @@ client_lib = static_library('inf-client',
   'submit/inf-submission.c',
   'submit/inf-task-info.c',
   client_resources,
+  c_pch: gtk_pch,
   dependencies: widgets_dep)
 
 client_dep = declare_dependency(

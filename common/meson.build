@@ -16,6 +16,7 @@ common_lib = static_library('inf-common',
   'inf-tree.c',
   'inf-wire.c',
   include_directories: root_inc,
+  c_pch: gio_pch,
   dependencies: [gio_dep, crypto_dep, json_dep])
 
 common_dep = declare_dependency(

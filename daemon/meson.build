@@ -86,6 +86,7 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'views/inf-peers-view.c',
   'views/inf-results-view.c',
   'views/inf-table-view.c',
+  c_pch: gio_pch,
   dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, db_dep])
 
 daemon_dep = declare_dependency(

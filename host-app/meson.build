@@ -25,6 +25,7 @@ host_lib = static_library('inf-host',
   'inf-request-item.c',
   'earnings/inf-usage.c',
   host_resources,
+  c_pch: gtk_pch,
   dependencies: widgets_dep)
 
 host_dep = declare_dependency(

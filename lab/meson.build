@@ -12,6 +12,7 @@ lab_lib = static_library('inf-lab',
   'inf-lab-text-fd.c',
   'inf-lab-wires.c',
   include_directories: root_inc,
+  c_pch: gio_pch,
   dependencies: common_dep)
 
 lab_dep = declare_dependency(

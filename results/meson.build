@@ -6,6 +6,7 @@ results_lib = static_library('inf-results',
   'inf-results.c',
   'inf-results-archive.c',
   'inf-results-export.c',
+  c_pch: gio_pch,
   dependencies: [grid_job_dep, json_dep, archive_dep])
 
 results_dep = declare_dependency(

@@ -69,6 +69,7 @@ widgets_lib = static_library('inf-widgets',
   'preview/inf-row-index.c',
   'preview/inf-row-text.c',
   widgets_resources,
+  c_pch: gtk_pch,
   c_args: apps_args, include_directories: root_inc, dependencies: widgets_deps)
 
 widgets_dep = declare_dependency(

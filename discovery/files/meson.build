@@ -26,6 +26,7 @@ files_lib = static_library('inf-files',
   'swarm/inf-seating.c',
   'swarm/inf-swarm-plan.c',
   'swarm/inf-swarm.c',
+  c_pch: gio_pch,
   dependencies: link_dep)
 
 files_dep = declare_dependency(

@@ -17,6 +17,7 @@ identity_lib = static_library('inf-identity',
   'inf-sealed-identity.c',
   'inf-secret-file.c',
   'inf-signed.c',
+  c_pch: gio_pch,
   dependencies: [common_dep, sodium_dep])
 
 identity_dep = declare_dependency(

@@ -26,6 +26,7 @@ link_lib = static_library('inf-link',
   'inf-links.c',
   'session/inf-ssh-channel.c',
   'session/inf-ssh-key.c',
+  c_pch: gio_pch,
   dependencies: [identity_dep, db_dep, gio_dep, ssh_dep, threads_dep])
 
 link_dep = declare_dependency(

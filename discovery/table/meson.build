@@ -15,6 +15,7 @@ table_lib = static_library('inf-table',
   'inf-dht-replica.c',
   'inf-dht-takeover.c',
   'inf-dht.c',
+  c_pch: gio_pch,
   dependencies: [gossip_dep, link_dep, db_dep])
 
 table_dep = declare_dependency(

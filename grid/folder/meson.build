@@ -13,6 +13,7 @@ grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-stream.c',
   'inf-folder-wait.c',
   include_directories: root_inc,
+  c_pch: gio_pch,
   dependencies: [glib_dep, threads_dep])
 
 grid_folder_dep = declare_dependency(

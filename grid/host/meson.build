@@ -15,6 +15,7 @@ grid_host_lib = static_library('inf-grid-host',
   'inf-waitlist.c',
   'pay/inf-host-lease-pay.c',
   'pay/inf-meter-host.c',
+  c_pch: gio_pch,
   dependencies: [job_context_dep, grid_internet_dep, grid_mpi_dep])
 
 grid_host_dep = declare_dependency(

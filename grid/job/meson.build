@@ -19,6 +19,7 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-progress-line.c',
   'inf-task-catalogue.c',
   'inf-task-form.c',
+  c_pch: gio_pch,
   dependencies: [identity_dep, db_dep, math_dep])
 
 grid_job_dep = declare_dependency(

@@ -9,6 +9,7 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-slot-offer.c',
   'inf-stored-list.c',
   'inf-voucher.c',
+  c_pch: gio_pch,
   dependencies: [grid_job_dep, files_dep])
 
 grid_lease_dep = declare_dependency(

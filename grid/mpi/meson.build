@@ -9,6 +9,7 @@ grid_mpi_lib = static_library('inf-grid-mpi',
   'inf-open-mpi-4.c',
   'inf-open-mpi-5.c',
   'inf-open-mpi.c',
+  c_pch: gio_pch,
   dependencies: grid_sandbox_dep)
 
 grid_mpi_dep = declare_dependency(

@@ -10,6 +10,7 @@ grid_sandbox_lib = static_library('inf-grid-sandbox',
   'inf-sandbox.c',
   'inf-tcp-syn.c',
   include_directories: root_inc,
+  c_pch: gio_pch,
   dependencies: common_dep)
 
 grid_sandbox_dep = declare_dependency(
@@ -32,6 +33,7 @@ grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-self-test.c',
   'helper/inf-staging.c',
   include_directories: root_inc,
+  c_pch: gio_pch,
   dependencies: [common_dep, grid_folder_dep, seccomp_dep, systemd_dep])
 
 grid_sandbox_helper_dep = declare_dependency(

@@ -24,6 +24,7 @@ grid_submit_lib = static_library('inf-grid-submit',
   'inf-meter-client.c',
   'plan/inf-plan.c',
   'plan/inf-schedule.c',
+  c_pch: gio_pch,
   dependencies: [job_context_dep, grid_mpi_dep])
 
 grid_submit_dep = declare_dependency(

@@ -9,6 +9,7 @@ grid_fixture = static_library('grid-fixture',
   'fixture/grid-table.c',
   'fixture/grid-talker.c',
   'fixture/grid-views.c',
+  c_pch: gio_pch,
   dependencies: [lab_fixture_dep, json_dep])
 grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
