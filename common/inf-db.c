@@ -17,6 +17,8 @@ static const char settings[] = "PRAGMA locking_mode = EXCLUSIVE;"
                                "PRAGMA foreign_keys = ON;"
                                "PRAGMA cell_size_check = ON;";
 
+#define SCHEMA_VERSION 1
+
 struct _InfDb
 {
   sqlite3 *db;
@@ -244,42 +246,34 @@ read_number (InfDb *db, const char *sql, gint64 *ret_number, GError **error)
 }
 
 static gboolean
-update_schema (InfDb *db, gint64 version, GError **error)
+create_schema (InfDb *db, GError **error)
 {
-  for (; db->schema->versions[version]; version++)
-    {
-      g_autofree char *mark = g_strdup_printf (
-          "PRAGMA application_id = %d; PRAGMA user_version = %" G_GINT64_FORMAT ";",
-          db->schema->application_id, version + 1);
-      if (!inf_db_begin (db, error)
-          || !inf_db_end (db,
-                          inf_db_run (db, db->schema->versions[version], error)
-                              && inf_db_run (db, mark, error),
-                          error))
-        return FALSE;
-    }
-  return TRUE;
+  g_autofree char *mark = g_strdup_printf ("PRAGMA application_id = %d; PRAGMA user_version = %d;",
+                                           db->schema->application_id, SCHEMA_VERSION);
+
+  return inf_db_begin (db, error)
+         && inf_db_end (db, inf_db_run (db, db->schema->sql, error) && inf_db_run (db, mark, error),
+                        error);
 }
 
 static gboolean
 ensure_schema (InfDb *db, GError **error)
 {
   gint64 version, application_id, n_tables;
-  guint newest = 0;
 
-  while (db->schema->versions[newest])
-    newest++;
   if (!read_number (db, "PRAGMA user_version", &version, error)
       || !read_number (db, "PRAGMA application_id", &application_id, error)
       || !read_number (db, "SELECT count(*) FROM sqlite_schema", &n_tables, error))
     return FALSE;
-  if ((version > 0 || n_tables > 0) && application_id != db->schema->application_id)
+  if (version == 0 && n_tables == 0)
+    return create_schema (db, error);
+  if (application_id != db->schema->application_id)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is no %s", db->path, db->schema->what);
-  else if (version < 0 || version > newest)
+  else if (version != SCHEMA_VERSION)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "%s %s was written by a newer Infinity; run that one", db->schema->what, db->path);
+                 "%s %s was written by another version of Infinity", db->schema->what, db->path);
   else
-    return update_schema (db, version, error);
+    return TRUE;
   return FALSE;
 }
 
@@ -308,9 +302,9 @@ statement_free (gpointer statement)
  * inf_db_open:
  * @path: the file, made when it is missing
  * @schema: what it is to be; a constant
- * @error: as inf_db_fail(); #INF_ERROR_UNSUPPORTED when a newer Infinity wrote it
+ * @error: as inf_db_fail(); #INF_ERROR_UNSUPPORTED when its schema has another version
  *
- * Returns: (transfer full) (nullable): the file, in the newest version of its schema
+ * Returns: (transfer full) (nullable): the open database
  */
 InfDb *
 inf_db_open (const char *path, const InfDbSchema *schema, GError **error)

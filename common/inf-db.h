@@ -17,9 +17,8 @@ typedef struct _InfDb InfDb;
 /**
  * InfDbSchema:
  * @what: what the file is, for messages: "ledger"
- * @application_id: marks it as that; 0 for files that never had a mark
- * @versions: (array zero-terminated=1): what makes the first version of an empty file, the second
- *   of the first, …
+ * @application_id: identifies the kind of file
+ * @sql: statements that create its tables and indexes
  *
  * What a file of one kind looks like.
  */
@@ -27,7 +26,7 @@ typedef struct
 {
   const char *what;
   gint32 application_id;
-  const char *const *versions;
+  const char *sql;
 } InfDbSchema;
 
 /**

@@ -1,11 +1,10 @@
 #include "common/inf-protocols.h"
 
-/* When a protocol changes so that an earlier release can't take part, its newest version here grows
- * by one. The oldest follows when the code for it goes. What earlier releases can do without is no
- * new version: it travels as an extension (inf-wire.c). */
+/* An incompatible change to a protocol increments its newest version. The oldest version follows
+ * when the code for it is removed. */
 static const InfProtocols own = {
-  .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 2, [INF_PROTOCOL_FILES] = 1 },
-  .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 4, [INF_PROTOCOL_FILES] = 3 },
+  .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
+  .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
 };
 
 /**

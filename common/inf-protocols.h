@@ -8,8 +8,8 @@ G_BEGIN_DECLS
  * InfProtocolKind:
  * @INF_PROTOCOL_LINKS: the frames of a link
  * @INF_PROTOCOL_JOBS: what a submitter and its hosts say about leases, and the network between
- *   them; 2: with every port; 3: one process without mpiexec
- * @INF_PROTOCOL_FILES: how objects are sent; 2: many in one stream; 3: large ones in chunks
+ *   them
+ * @INF_PROTOCOL_FILES: how objects are sent
  *
  * What two nodes need a common version of. Gossip is not among them: it is heard by all members,
  * and changes by additions only.

@@ -6,18 +6,12 @@
 
 /* An envelope is three bytes and a body:
  *
- *   'I'  layout  kind  body: a GVariant, little-endian, in normal form
- *
- * Layout 1 is the body as its kind has it. In layout 2 a later release has added something that
- * earlier ones can do without: the body is a pair of the former and an a(yay), numbers and bytes as
- * in a gossip record. What earlier ones can't do without is a new version of a protocol
- * (inf-protocols.h).
+ *   'I'  version  kind  body: a GVariant, little-endian, in normal form
  *
  * The body starts at an odd offset, so decoding copies it to aligned memory. */
 #define HEADER_SIZE_BYTES 3
 #define MAGIC 'I'
-#define LAYOUT_PLAIN 1
-#define LAYOUT_EXTENDED 2
+#define VERSION 1
 
 static GVariant *
 to_little_endian (GVariant *value)
@@ -27,22 +21,6 @@ to_little_endian (GVariant *value)
 #else
   return g_variant_ref (value);
 #endif
-}
-
-static GBytes *
-encode (guint8 layout, guint8 kind, GVariant *body)
-{
-  g_autoptr (GVariant) sunk = g_variant_ref_sink (body);
-  g_autoptr (GVariant) little = to_little_endian (sunk);
-  gsize body_size = g_variant_get_size (little);
-  guint8 *data = g_malloc (HEADER_SIZE_BYTES + body_size);
-
-  data[0] = MAGIC;
-  data[1] = layout;
-  data[2] = kind;
-  if (body_size > 0)
-    memcpy (data + HEADER_SIZE_BYTES, g_variant_get_data (little), body_size);
-  return g_bytes_new_take (data, HEADER_SIZE_BYTES + body_size);
 }
 
 /**
@@ -55,70 +33,26 @@ encode (guint8 layout, guint8 kind, GVariant *body)
 GBytes *
 inf_wire_encode (guint8 kind, GVariant *body)
 {
-  return encode (LAYOUT_PLAIN, kind, body);
+  g_autoptr (GVariant) sunk = g_variant_ref_sink (body);
+  g_autoptr (GVariant) little = to_little_endian (sunk);
+  gsize body_size = g_variant_get_size (little);
+  guint8 *data = g_malloc (HEADER_SIZE_BYTES + body_size);
+
+  data[0] = MAGIC;
+  data[1] = VERSION;
+  data[2] = kind;
+  if (body_size > 0)
+    memcpy (data + HEADER_SIZE_BYTES, g_variant_get_data (little), body_size);
+  return g_bytes_new_take (data, HEADER_SIZE_BYTES + body_size);
 }
 
-/**
- * inf_wire_encode_extended:
- * @kind: what the body is
- * @body: the body; floating is sunk and freed
- * @number: which of the kind's additions
- * @addition: of type "ay"; floating is sunk and freed
- *
- * Returns: (transfer full): the envelope's bytes, for releases that know of the addition and others
- */
-GBytes *
-inf_wire_encode_extended (guint8 kind, GVariant *body, guint8 number, GVariant *addition)
-{
-  GVariant *entry = g_variant_new ("(y@ay)", number, addition);
-
-  return inf_wire_encode_with_additions (kind, body, g_variant_new_array (NULL, &entry, 1));
-}
-
-/**
- * inf_wire_encode_with_additions:
- * @kind: what the body is
- * @body: the body; floating is sunk and freed
- * @additions: of type "a(yay)", each with its number; floating is sunk and freed
- *
- * Returns: (transfer full): as inf_wire_encode_extended()
- */
-GBytes *
-inf_wire_encode_with_additions (guint8 kind, GVariant *body, GVariant *additions)
-{
-  return encode (LAYOUT_EXTENDED, kind, g_variant_new_tuple ((GVariant *[]){ body, additions }, 2));
-}
-
-static GBytes *
-align_body (const guint8 *data, gsize size)
-{
-  return g_bytes_new (data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES);
-}
-
-/* Returns: (transfer full): the body and its additions, little-endian */
-static GVariant *
-open_pair (const guint8 *data, gsize size, const GVariantType *type, gboolean is_trusted)
-{
-  g_autoptr (GBytes) aligned = align_body (data, size);
-  g_autofree char *plain = g_variant_type_dup_string (type);
-  g_autofree char *extended = g_strdup_printf ("(%sa(yay))", plain);
-
-  return g_variant_ref_sink (
-      g_variant_new_from_bytes (G_VARIANT_TYPE (extended), aligned, is_trusted));
-}
-
-/* Returns: (transfer full): what follows the header, little-endian, without what a later release
- *   has added */
+/* Returns: (transfer full): what follows the header, little-endian */
 static GVariant *
 open_body (const guint8 *data, gsize size, const GVariantType *type, gboolean is_trusted)
 {
-  if (data[1] == LAYOUT_PLAIN)
-    {
-      g_autoptr (GBytes) aligned = align_body (data, size);
-      return g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, is_trusted));
-    }
-  g_autoptr (GVariant) pair = open_pair (data, size, type, is_trusted);
-  return g_variant_is_normal_form (pair) ? g_variant_get_child_value (pair, 0) : NULL;
+  g_autoptr (GBytes) aligned = g_bytes_new (data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES);
+
+  return g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, is_trusted));
 }
 
 /**
@@ -150,7 +84,7 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not an Infinity message");
       return NULL;
     }
-  if (data[1] != LAYOUT_PLAIN && data[1] != LAYOUT_EXTENDED)
+  if (data[1] != VERSION)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                            "message of a later release: update Infinity on this machine");
@@ -164,7 +98,7 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
     }
 
   g_autoptr (GVariant) body = open_body (data, size, type, FALSE);
-  if (!body || !g_variant_is_normal_form (body))
+  if (!g_variant_is_normal_form (body))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "message of kind %u is not a well-formed %.*s", kind,
@@ -199,36 +133,6 @@ inf_wire_reopen (GBytes *bytes, const GVariantType *type)
 }
 
 /**
- * inf_wire_find_addition:
- * @bytes: what inf_wire_decode() has taken before
- * @type: with the same type
- * @number: which of the kind's additions
- *
- * Returns: (transfer full) (nullable): the addition's content, from anyone; %NULL without one
- */
-GBytes *
-inf_wire_find_addition (GBytes *bytes, const GVariantType *type, guint8 number)
-{
-  gsize size;
-  const guint8 *data = g_bytes_get_data (bytes, &size);
-
-  if (size < HEADER_SIZE_BYTES || data[1] != LAYOUT_EXTENDED)
-    return NULL;
-  g_autoptr (GVariant) pair = open_pair (data, size, type, TRUE);
-  g_autoptr (GVariant) additions = g_variant_get_child_value (pair, 1);
-  for (gsize i = 0; i < g_variant_n_children (additions); i++)
-    {
-      g_autoptr (GVariant) content = NULL;
-      guint8 found;
-
-      g_variant_get_child (additions, i, "(y@ay)", &found, &content);
-      if (found == number)
-        return inf_wire_bytes_from_variant (content);
-    }
-  return NULL;
-}
-
-/**
  * inf_wire_peek_kind:
  * @data: (array length=size_bytes): an envelope, from anyone
  * @size_bytes: its length
@@ -239,8 +143,7 @@ inf_wire_find_addition (GBytes *bytes, const GVariantType *type, guint8 number)
 gboolean
 inf_wire_peek_kind (const guint8 *data, gsize size_bytes, guint8 *ret_kind)
 {
-  if (size_bytes < HEADER_SIZE_BYTES || data[0] != MAGIC
-      || (data[1] != LAYOUT_PLAIN && data[1] != LAYOUT_EXTENDED))
+  if (size_bytes < HEADER_SIZE_BYTES || data[0] != MAGIC || data[1] != VERSION)
     return FALSE;
   *ret_kind = data[2];
   return TRUE;

@@ -19,8 +19,6 @@ try_spec (GBytes *bytes)
 {
   g_autoptr (GVariant) value = load (INF_JOB_SPEC_TYPE, bytes);
 
-  for (const char *const *type = inf_job_spec_former_types; !value && *type; type++)
-    value = load (*type, bytes);
   g_autoptr (InfJobSpec) spec = value ? inf_job_spec_from_variant (value, NULL) : NULL;
 
   if (!spec)

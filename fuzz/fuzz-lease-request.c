@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What is accepted is written in one way, but for what later releases add to it. */
+/* An accepted request survives encoding and decoding. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -200,7 +200,7 @@ add_manifest (Archiving *archiving, GBytes *json, GError **error)
          && add_text (archiving, INF_RESULTS_MANIFEST_HASH, line, strlen (line), error);
 }
 
-/* A result of an older Infinity has no log. */
+/* The log is optional: the user may have removed it. */
 static gboolean
 add_log (Archiving *archiving, GError **error)
 {

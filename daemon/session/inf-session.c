@@ -285,14 +285,6 @@ start_carrier (gpointer owner, GError **error)
 
 /* context: what leases and jobs work with */
 
-static gboolean
-sends_files_singly (const InfPeerId *peer_id, gpointer gossip)
-{
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, peer_id);
-
-  return info && info->protocols.newest[INF_PROTOCOL_FILES] < 3;
-}
-
 static InfEndpoint *
 locate_member (const InfPeerId *peer_id, gpointer gossip)
 {
@@ -319,7 +311,6 @@ start_context (gpointer owner, GError **error)
     .is_shared = is_kept,
     .is_shared_data = self->parts.owner_files,
     .locate = locate_member,
-    .is_early = sends_files_singly,
     .locate_data = g_object_ref (inf_session_get_gossip (self)),
     .destroy = g_object_unref,
   };

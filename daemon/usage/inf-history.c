@@ -9,17 +9,16 @@ struct _InfHistory
   InfDb *db;
 };
 
-/* Earlier releases made files without a version. */
-static const char *const versions[]
-    = { "CREATE TABLE IF NOT EXISTS samples (time INTEGER PRIMARY KEY, cpu REAL, cpu_jobs REAL,"
-        "  memory REAL, memory_jobs REAL, earned REAL);"
-        "CREATE TABLE IF NOT EXISTS leases (id TEXT PRIMARY KEY, job TEXT, client TEXT,"
-        "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
-        "  ended INTEGER, price INTEGER, earned INTEGER);"
-        "CREATE INDEX IF NOT EXISTS leases_by_end ON leases (ended);",
-        NULL };
+static const char tables[]
+    = "CREATE TABLE samples (time INTEGER PRIMARY KEY, cpu REAL, cpu_jobs REAL,"
+      "  memory REAL, memory_jobs REAL, earned REAL);"
+      "CREATE TABLE leases (id TEXT PRIMARY KEY, job TEXT, client TEXT,"
+      "  client_name TEXT, program TEXT, end_reason TEXT, slots INTEGER, since INTEGER,"
+      "  ended INTEGER, price INTEGER, earned INTEGER);"
+      "CREATE INDEX leases_by_end ON leases (ended);";
 
-static const InfDbSchema schema = { .what = "history", .versions = versions };
+static const InfDbSchema schema
+    = { .what = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
 
 /**
  * inf_history_open:

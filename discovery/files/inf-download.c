@@ -35,7 +35,6 @@ struct _InfDownload
   InfTraffic *traffic;
   GArray *objects; /* of InfObject */
   GError **problems;
-  gboolean is_bare;
   int fd;
   guint next; /* the object that comes, or will */
   Incoming incoming;
@@ -221,27 +220,12 @@ take_bytes (InfDownload *self, InfObjectStream *stream, const guint8 *data, gsiz
   return TRUE;
 }
 
-/* What a sender of the first version leaves out. */
-static gboolean
-begin_bare_object (InfDownload *self, InfObjectStream *stream, GError **error)
-{
-  guint8 head[INF_OBJECT_STREAM_HEAD_BYTES], part[INF_OBJECT_STREAM_PART_BYTES];
-  guint64 size_bytes = get_expected (self)->size_bytes;
-
-  inf_object_stream_write_head (head, size_bytes, size_bytes);
-  inf_object_stream_write_part (part, size_bytes, FALSE);
-  return take_bytes (self, stream, head, sizeof head, error)
-         && take_bytes (self, stream, part, sizeof part, error);
-}
-
 static gboolean
 read_all (InfDownload *self, GError **error)
 {
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
   InfObjectStream stream = { 0 };
 
-  if (self->is_bare && !begin_bare_object (self, &stream, error))
-    return FALSE;
   while (self->next < self->objects->len && !g_atomic_int_get (&self->is_stopped))
     {
       gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_DOWN);
@@ -289,7 +273,6 @@ download_in_thread (gpointer data)
  * inf_download_start:
  * @store: where they go; whoever wants them has pinned them
  * @objects: (element-type InfObject): what comes, in this order
- * @is_bare: whether the bytes of the only object come, and nothing else
  * @ended: called once
  * @user_data: for @ended
  * @ret_fd: (out) (transfer full): takes what inf-object-stream.c describes; the download ends when
@@ -297,8 +280,8 @@ download_in_thread (gpointer data)
  * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
  */
 InfDownload *
-inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, gboolean is_bare,
-                    InfDownloadEnded ended, gpointer user_data, int *ret_fd, GError **error)
+inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDownloadEnded ended,
+                    gpointer user_data, int *ret_fd, GError **error)
 {
   int fds[2];
 
@@ -314,7 +297,6 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, gbool
   download->traffic = inf_traffic_ref (traffic);
   download->objects = g_array_ref (objects);
   download->problems = g_new0 (GError *, objects->len);
-  download->is_bare = is_bare;
   download->fd = fds[0];
   download->ended = ended;
   download->user_data = user_data;

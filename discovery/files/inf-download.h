@@ -17,8 +17,8 @@ typedef struct _InfDownload InfDownload;
 typedef void (*InfDownloadEnded) (InfDownload *download, gpointer user_data);
 
 InfDownload *inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects,
-                                 gboolean is_bare, InfDownloadEnded ended, gpointer user_data,
-                                 int *ret_fd, GError **error);
+                                 InfDownloadEnded ended, gpointer user_data, int *ret_fd,
+                                 GError **error);
 void inf_download_stop (InfDownload *download);
 void inf_download_unref (InfDownload *download);
 

@@ -65,7 +65,6 @@ struct _InfFetchPlan
 {
   GHashTable *items;   /* InfObject → Item: what is wanted and not here */
   GHashTable *sources; /* a set of InfPeerId: all there ever were, so that pointers to them hold */
-  GHashTable *singles; /* a set of InfPeerId: who sends one object for a request */
   GPtrArray *wants;
   GPtrArray *requests;
   GQueue actions; /* of InfFetchAction */
@@ -126,7 +125,6 @@ inf_fetch_plan_new (void)
   /* an InfObject begins with its id */
   plan->items = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL, item_unref);
   plan->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  plan->singles = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   plan->wants = g_ptr_array_new_with_free_func (want_free);
   plan->requests = g_ptr_array_new_with_free_func (request_free);
   g_queue_init (&plan->actions);
@@ -143,7 +141,6 @@ inf_fetch_plan_free (InfFetchPlan *plan)
   g_ptr_array_unref (plan->wants);
   g_hash_table_unref (plan->items);
   g_hash_table_unref (plan->sources);
-  g_hash_table_unref (plan->singles);
   g_free (plan);
 }
 
@@ -244,17 +241,6 @@ inf_fetch_plan_offer (InfFetchPlan *plan, guint want, const InfPeerId *source)
     }
   if (!g_ptr_array_find (found->sources, known, NULL))
     g_ptr_array_add (found->sources, (gpointer)known);
-}
-
-/**
- * inf_fetch_plan_ask_singly:
- * @plan: a plan
- * @source: a peer that sends only one object for a request
- */
-void
-inf_fetch_plan_ask_singly (InfFetchPlan *plan, const InfPeerId *source)
-{
-  g_hash_table_add (plan->singles, g_memdup2 (source, sizeof *source));
 }
 
 static void
@@ -460,8 +446,6 @@ static gboolean
 ask_source (InfFetchPlan *plan, const InfPeerId *source)
 {
   g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (item_unref);
-  guint max_items
-      = g_hash_table_contains (plan->singles, source) ? 1 : INF_FILE_REQUEST_MAX_OBJECTS;
   guint64 size_bytes = 0;
 
   for (guint w = 0; w < plan->wants->len; w++)
@@ -472,7 +456,7 @@ ask_source (InfFetchPlan *plan, const InfPeerId *source)
       for (guint i = 0; i < want->items->len; i++)
         {
           Item *item = want->items->pdata[i];
-          if (items->len == max_items || size_bytes >= INF_FETCH_MAX_BATCH_BYTES)
+          if (items->len == INF_FILE_REQUEST_MAX_OBJECTS || size_bytes >= INF_FETCH_MAX_BATCH_BYTES)
             break;
           if (!is_missing (item) || item->n_requests > 0 || g_slist_find (item->tried, source))
             continue;
@@ -502,8 +486,6 @@ ask_all (InfFetchPlan *plan)
 static gboolean
 could_serve (const InfFetchPlan *plan, const Request *request, const InfPeerId *source)
 {
-  guint n_missing = 0;
-
   for (guint i = 0; i < request->items->len; i++)
     {
       const Item *item = request->items->pdata[i];
@@ -515,9 +497,8 @@ could_serve (const InfFetchPlan *plan, const Request *request, const InfPeerId *
         has_it = g_ptr_array_find (((Want *)item->wants->pdata[w])->sources, source, NULL);
       if (!has_it || g_slist_find (item->tried, (gpointer)source))
         return FALSE;
-      n_missing++;
     }
-  return n_missing == 1 || !g_hash_table_contains (plan->singles, source);
+  return TRUE;
 }
 
 /* Another source for what @request brings too slowly, if there is one. */

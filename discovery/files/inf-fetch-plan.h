@@ -83,7 +83,6 @@ void inf_fetch_plan_free (InfFetchPlan *plan);
 guint inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objects,
                            const InfPeerId *source);
 void inf_fetch_plan_offer (InfFetchPlan *plan, guint want, const InfPeerId *source);
-void inf_fetch_plan_ask_singly (InfFetchPlan *plan, const InfPeerId *source);
 void inf_fetch_plan_drop (InfFetchPlan *plan, guint want);
 
 void inf_fetch_plan_moved (InfFetchPlan *plan, guint request, guint64 position_bytes,

@@ -7,8 +7,6 @@
 G_BEGIN_DECLS
 
 #define INF_SERVICE_OBJECTS "infinity-objects"
-/* Of the first version: one object, and nothing but its bytes */
-#define INF_SERVICE_FILES "infinity-files"
 #define INF_KIND_FILE_REQUEST 70
 
 /* An object's id in an envelope of @kind, for the messages that are no more than that. */

@@ -107,7 +107,7 @@ may_fetch (InfFileServer *self, const InfPeerId *peer_id, const InfObjectId *id,
 /* Whole objects */
 
 static gboolean
-serve_objects (InfFileServer *self, InfLinkIncoming *incoming, gboolean is_bare, GError **error)
+serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
   g_autoptr (GArray) ids = inf_file_request_decode (inf_link_incoming_get_header (incoming), error);
   g_autofree Served *served = ids ? admit_peer (self, incoming, error) : NULL;
@@ -125,10 +125,8 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, gboolean is_bare,
       wanted[i] = (InfObjectId){ 0 };
     else if (!inf_store_is_granted (self->store, &wanted[i], &served->peer_id))
       ends_with_month = TRUE;
-  if (is_bare && !inf_store_has (self->store, wanted))
-    return refuse_as_missing (error);
-  served->objects = inf_upload_start (self->store, self->traffic, ids, is_bare, ends_with_month,
-                                      &splice.in_fd, error);
+  served->objects
+      = inf_upload_start (self->store, self->traffic, ids, ends_with_month, &splice.in_fd, error);
   if (!served->objects)
     return FALSE;
   g_ptr_array_add (self->served, g_steal_pointer (&served));
@@ -141,16 +139,7 @@ on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
 
-  if (!serve_objects (user_data, incoming, FALSE, &error))
-    inf_link_incoming_reject (incoming, error);
-}
-
-static void
-on_bare_object_wanted (InfLinkIncoming *incoming, gpointer user_data)
-{
-  g_autoptr (GError) error = NULL;
-
-  if (!serve_objects (user_data, incoming, TRUE, &error))
+  if (!serve_objects (user_data, incoming, &error))
     inf_link_incoming_reject (incoming, error);
 }
 
@@ -365,7 +354,6 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->doubted = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   self->checker = g_thread_pool_new (check_in_thread, NULL, 1, FALSE, NULL);
   inf_links_add_service (links, INF_SERVICE_OBJECTS, on_objects_wanted, self, NULL);
-  inf_links_add_service (links, INF_SERVICE_FILES, on_bare_object_wanted, self, NULL);
   inf_links_add_service (links, INF_SERVICE_CHUNKS, on_chunks_wanted, self, NULL);
   inf_links_add_method (links, INF_METHOD_FILES_DAMAGED, INF_LINK_METHOD_MEMBERS,
                         on_damage_reported, self, NULL);

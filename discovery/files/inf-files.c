@@ -129,12 +129,6 @@ locate_peer (const InfPeerId *peer_id, gpointer user_data)
   return owner->locate ? owner->locate (peer_id, owner->locate_data) : NULL;
 }
 
-static gboolean
-is_early (InfFiles *self, const InfPeerId *peer_id)
-{
-  return self->owner.is_early && self->owner.is_early (peer_id, self->owner.locate_data);
-}
-
 /**
  * inf_files_new:
  * @links: how peers are reached
@@ -298,12 +292,11 @@ static void
 begin_request (InfFiles *self, const InfFetchAction *action)
 {
   Request *request = g_new0 (Request, 1);
-  gboolean is_bare = is_early (self, &action->source);
   InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
   g_autoptr (GError) error = NULL;
 
   request->download
-      = inf_download_start (self->context.store, self->context.traffic, action->objects, is_bare,
+      = inf_download_start (self->context.store, self->context.traffic, action->objects,
                             on_download_ended, request, &splice.out_fd, &error);
   if (!request->download)
     {
@@ -320,10 +313,9 @@ begin_request (InfFiles *self, const InfFetchAction *action)
   g_hash_table_insert (self->requests, GUINT_TO_POINTER (request->id), request);
   g_autoptr (GBytes) header
       = inf_file_request_encode ((const InfObject *)action->objects->data, action->objects->len);
-  inf_links_open_channel_async (self->context.links,
-                                g_hash_table_lookup (self->sources, &action->source),
-                                is_bare ? INF_SERVICE_FILES : INF_SERVICE_OBJECTS, header, &splice,
-                                request->cancellable, on_opened, request);
+  inf_links_open_channel_async (
+      self->context.links, g_hash_table_lookup (self->sources, &action->source),
+      INF_SERVICE_OBJECTS, header, &splice, request->cancellable, on_opened, request);
 }
 
 static void
@@ -567,8 +559,6 @@ remember_source (InfFiles *self, InfEndpoint *source)
   const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
 
   g_hash_table_replace (self->sources, inf_peer_id_copy (peer_id), inf_endpoint_ref (source));
-  if (is_early (self, peer_id))
-    inf_fetch_plan_ask_singly (self->plan, peer_id);
 }
 
 /**
@@ -593,7 +583,6 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
                        gpointer progress_data, GAsyncReadyCallback callback, gpointer user_data)
 {
   const InfPeerId *peer_id = inf_endpoint_get_peer_id (source);
-  gboolean sends_chunks = !is_early (files, peer_id);
   g_autoptr (GHashTable) seen = g_hash_table_new (inf_object_id_hash, inf_object_equal);
   g_autoptr (GArray) small = g_array_new (FALSE, FALSE, sizeof (InfObject));
   Fetch *fetch = g_new0 (Fetch, 1);
@@ -611,7 +600,7 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
   for (guint i = 0; i < n_objects; i++)
     {
       const InfObject *object = &objects[i];
-      gboolean is_large = sends_chunks && inf_object_is_chunked (object->size_bytes);
+      gboolean is_large = inf_object_is_chunked (object->size_bytes);
 
       if (!g_hash_table_add (seen, (gpointer)object) || is_at_hand (files, object))
         continue;

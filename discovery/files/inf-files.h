@@ -33,9 +33,7 @@ typedef void (*InfFilesProgressFunc) (const InfMovement *movement, gpointer user
  * @is_shared: asked until the links are stopped; %NULL: everything is
  * @is_shared_data: for that
  * @locate: gives (transfer full) (nullable) where a member is; %NULL: there are no fellows
- * @is_early: whether a member knows no chunks, and is asked for bare objects; %NULL: nobody
- * does
- * @locate_data: for these two
+ * @locate_data: for @locate
  * @destroy: (nullable): for @locate_data
  */
 typedef struct
@@ -44,7 +42,6 @@ typedef struct
   InfFileIsShared is_shared;
   gpointer is_shared_data;
   InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
-  gboolean (*is_early) (const InfPeerId *peer_id, gpointer user_data);
   gpointer locate_data;
   GDestroyNotify destroy;
 } InfFilesOwner;

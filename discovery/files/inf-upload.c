@@ -24,7 +24,6 @@ struct _InfUpload
   InfTraffic *traffic;
   GArray *ids; /* of InfObjectId */
   const InfObjectId *sending;
-  gboolean is_bare;
   gboolean ends_with_month;
   int fd;
   guint8 *buffer; /* what goes before all else */
@@ -154,13 +153,10 @@ send_object (InfUpload *self)
   if (fd < 0)
     {
       g_info ("a peer wants what is not here: %s", error->message);
-      if (self->is_bare)
-        return FALSE;
       inf_object_stream_write_missing (head);
       return send_number (self, head, sizeof head);
     }
-  gboolean is_sent
-      = self->is_bare ? send_data (self, fd, 0, size_bytes) : send_framed (self, fd, size_bytes);
+  gboolean is_sent = send_framed (self, fd, size_bytes);
   close (fd);
   return is_sent;
 }
@@ -211,15 +207,14 @@ upload_in_thread (gpointer data)
  * inf_upload_start:
  * @store: where the objects are
  * @ids: (element-type InfObjectId): which, in this order
- * @is_bare: whether the peer wants the bytes of the only object and nothing else
  * @ends_with_month: whether it is cut off when the month's bytes are used up
  * @ret_fd: (out) (transfer full): gives what inf-object-stream.c describes, and then ends; to be
  *   closed by whoever wants no more of it
  * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
  */
 InfUpload *
-inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean is_bare,
-                  gboolean ends_with_month, int *ret_fd, GError **error)
+inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ends_with_month,
+                  int *ret_fd, GError **error)
 {
   int fds[2];
 
@@ -234,7 +229,6 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean is
   upload->store = inf_store_ref (store);
   upload->traffic = inf_traffic_ref (traffic);
   upload->ids = g_array_ref (ids);
-  upload->is_bare = is_bare;
   upload->ends_with_month = ends_with_month;
   upload->fd = fds[1];
   upload->buffer = g_malloc (BUFFER_SIZE_BYTES);

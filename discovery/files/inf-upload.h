@@ -12,7 +12,7 @@ G_BEGIN_DECLS
  */
 typedef struct _InfUpload InfUpload;
 
-InfUpload *inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean is_bare,
+InfUpload *inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids,
                              gboolean ends_with_month, int *ret_fd, GError **error);
 void inf_upload_unref (InfUpload *upload);
 

@@ -97,9 +97,7 @@ receive (InfGossipCore *core, const guint8 *data, gsize size_bytes, const InfAdd
     return;
   if (opened.is_first_contact)
     {
-      /* earlier releases call out searches so, and ask directly when nobody answers */
-      if (!inf_swim_is_message (opened.payload))
-        receive_first_contact (core, &opened, from, now_us);
+      receive_first_contact (core, &opened, from, now_us);
       return;
     }
   inf_source_limiter_praise (core->limiter, from, now_us);

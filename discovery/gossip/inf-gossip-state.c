@@ -12,9 +12,6 @@
  * certificate, record), seeds (address, whether it was typed) */
 #define STATE_TYPE G_VARIANT_TYPE ("(tua(ttt)a(sayay)a(sb))")
 
-/* incarnation, session, replay windows, addresses of peers */
-#define FORMER_TYPE G_VARIANT_TYPE ("(uta(ttt)as)")
-
 static void
 peer_clear (gpointer data)
 {
@@ -85,40 +82,17 @@ read_seeds (GVariant *list)
   return seeds;
 }
 
-static gboolean
-decode_former (GBytes *bytes, InfGossipState *ret_state, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_FORMER_GOSSIP_FILE, FORMER_TYPE, MAX_SIZE_BYTES, error);
-  g_auto (GStrv) addresses = NULL;
-
-  if (!body)
-    return FALSE;
-  g_variant_get (body, "(ut@a(ttt)^as)", &ret_state->incarnation, &ret_state->session,
-                 &ret_state->windows, &addresses);
-  ret_state->peers = inf_gossip_state_peers_new ();
-  ret_state->seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed));
-  for (guint i = 0; addresses[i]; i++)
-    append_seed (ret_state->seeds, addresses[i], FALSE);
-  return TRUE;
-}
-
 /**
  * inf_gossip_state_decode:
  * @bytes: the file's content
  * @ret_state: (out): what it says; left alone on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @bytes is such a file, or one of the version before
+ * Returns: whether @bytes is such a file
  */
 gboolean
 inf_gossip_state_decode (GBytes *bytes, InfGossipState *ret_state, GError **error)
 {
-  guint8 kind = 0;
-
-  if (inf_wire_peek_kind (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes), &kind)
-      && kind == INF_KIND_FORMER_GOSSIP_FILE)
-    return decode_former (bytes, ret_state, error);
   g_autoptr (GVariant) body
       = inf_wire_decode (bytes, INF_KIND_GOSSIP_FILE, STATE_TYPE, MAX_SIZE_BYTES, error);
   if (!body)

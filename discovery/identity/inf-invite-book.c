@@ -20,12 +20,9 @@
 #define FILE_NAME "invites"
 #define MAX_SIZE_BYTES (4u << 20)
 
-/* digest of the secret, expiry, who spent it (or nothing), the certificate it was spent on */
-#define BOOK_TYPE G_VARIANT_TYPE ("a(ayxayay)")
-/* An addition: the digests, one after the other, of secrets that give no welcome grant. */
-#define WITHOUT_GRANT 1
-/* Another: the id of each entry's inviter, one after the other. */
-#define INVITERS 2
+/* digest of the secret, expiry, who spent it (or nothing), the certificate it was spent on,
+ * whether it gives the welcome grant, the inviter */
+#define BOOK_TYPE G_VARIANT_TYPE ("a(ayxayaybay)")
 
 typedef struct
 {
@@ -76,47 +73,23 @@ entry_from_variant (GVariant *value)
   g_autoptr (GVariant) digest = g_variant_get_child_value (value, 0);
   g_autoptr (GVariant) subject = g_variant_get_child_value (value, 2);
   g_autoptr (GVariant) certificate = g_variant_get_child_value (value, 3);
+  g_autoptr (GVariant) inviter = g_variant_get_child_value (value, 5);
+  InfPeerId inviter_id;
   gsize size;
   const void *data = g_variant_get_fixed_array (digest, &size, 1);
   Entry *entry;
 
-  if (size != INF_SHA256_SIZE_BYTES)
+  if (size != INF_SHA256_SIZE_BYTES || !inf_peer_id_from_variant (inviter, &inviter_id))
     return NULL;
   entry = g_new0 (Entry, 1);
-  entry->gives_grant = TRUE;
+  entry->inviter = inviter_id;
+  g_variant_get_child (value, 4, "b", &entry->gives_grant);
   memcpy (entry->digest, data, size);
   g_variant_get_child (value, 1, "x", &entry->expires_unix_us);
   entry->is_spent = inf_peer_id_from_variant (subject, &entry->subject);
   if (entry->is_spent)
     entry->certificate = inf_wire_bytes_from_variant (certificate);
   return entry;
-}
-
-static void
-read_grants (InfInviteBook *book, GBytes *bytes)
-{
-  g_autoptr (GBytes) addition = inf_wire_find_addition (bytes, BOOK_TYPE, WITHOUT_GRANT);
-  gsize size = 0;
-  const guint8 *digests = addition ? g_bytes_get_data (addition, &size) : NULL;
-
-  for (gsize at = 0; at + INF_SHA256_SIZE_BYTES <= size; at += INF_SHA256_SIZE_BYTES)
-    for (guint i = 0; i < book->entries->len; i++)
-      {
-        Entry *entry = book->entries->pdata[i];
-        if (memcmp (entry->digest, digests + at, INF_SHA256_SIZE_BYTES) == 0)
-          entry->gives_grant = FALSE;
-      }
-}
-
-static void
-read_inviters (InfInviteBook *book, GBytes *bytes)
-{
-  g_autoptr (GBytes) addition = inf_wire_find_addition (bytes, BOOK_TYPE, INVITERS);
-  gsize size = 0;
-  const InfPeerId *ids = addition ? g_bytes_get_data (addition, &size) : NULL;
-
-  for (gsize i = 0; i < MIN (size / sizeof *ids, book->entries->len); i++)
-    ((Entry *)book->entries->pdata[i])->inviter = ids[i];
 }
 
 /**
@@ -146,8 +119,6 @@ inf_invite_book_from_bytes (GBytes *bytes, GError **error)
         }
       g_ptr_array_add (book->entries, entry);
     }
-  read_grants (book, bytes);
-  read_inviters (book, bytes);
   return g_steal_pointer (&book);
 }
 
@@ -181,9 +152,6 @@ inf_invite_book_load (const char *state_dir, GError **error)
 GBytes *
 inf_invite_book_to_bytes (const InfInviteBook *book)
 {
-  g_autoptr (GByteArray) without_grant = g_byte_array_new ();
-  g_autoptr (GByteArray) inviters = g_byte_array_new ();
-  const guint8 *last = NULL;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, BOOK_TYPE);
@@ -192,22 +160,13 @@ inf_invite_book_to_bytes (const InfInviteBook *book)
       const Entry *entry = g_ptr_array_index (book->entries, i);
       GVariant *subject = entry->is_spent ? inf_peer_id_to_variant (&entry->subject)
                                           : inf_wire_variant_from_data (NULL, 0);
-      g_variant_builder_add (&builder, "(@ayx@ay@ay)",
+      g_variant_builder_add (&builder, "(@ayx@ay@ayb@ay)",
                              inf_wire_variant_from_data (entry->digest, sizeof entry->digest),
                              entry->expires_unix_us, subject,
-                             inf_wire_variant_from_bytes (entry->certificate));
-      /* the entries of one secret follow each other */
-      if (!entry->gives_grant && (!last || memcmp (last, entry->digest, sizeof entry->digest) != 0))
-        g_byte_array_append (without_grant, entry->digest, sizeof entry->digest);
-      last = entry->digest;
-      g_byte_array_append (inviters, entry->inviter.bytes, sizeof entry->inviter);
+                             inf_wire_variant_from_bytes (entry->certificate), entry->gives_grant,
+                             inf_peer_id_to_variant (&entry->inviter));
     }
-  GVariant *additions
-      = g_variant_new_parsed ("[(%y, %@ay), (%y, %@ay)]", WITHOUT_GRANT,
-                              inf_wire_variant_from_data (without_grant->data, without_grant->len),
-                              INVITERS, inf_wire_variant_from_data (inviters->data, inviters->len));
-  return inf_wire_encode_with_additions (INF_KIND_INVITE_BOOK_FILE,
-                                         g_variant_builder_end (&builder), additions);
+  return inf_wire_encode (INF_KIND_INVITE_BOOK_FILE, g_variant_builder_end (&builder));
 }
 
 /**

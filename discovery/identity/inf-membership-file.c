@@ -13,21 +13,22 @@
 #define FILE_NAME "membership"
 #define MAX_SIZE_BYTES (16u << 20)
 
-/* grid, own certificate, revocations, next serial, welcome grant, issued (serial, peer, name, time)
- */
-#define FILE_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayaytta(taysx))")
-/* An addition: the ids of the inviters, one after the other. */
-#define INVITERS 1
+/* grid, own certificate, revocations, next serial, welcome grant, issued (serial, peer, name,
+ * time), inviters */
+#define FILE_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayaytta(taysx)aay)")
 
-static void
-read_inviters (InfMembership *membership, GBytes *bytes)
+static gboolean
+read_inviters (InfMembership *membership, GVariant *list)
 {
-  g_autoptr (GBytes) addition = inf_wire_find_addition (bytes, FILE_TYPE, INVITERS);
-  gsize size = 0;
-  const InfPeerId *ids = addition ? g_bytes_get_data (addition, &size) : NULL;
-
-  for (gsize i = 0; i < size / sizeof *ids; i++)
-    g_ptr_array_add (membership->inviters, inf_peer_id_copy (&ids[i]));
+  for (gsize i = 0; i < g_variant_n_children (list); i++)
+    {
+      g_autoptr (GVariant) child = g_variant_get_child_value (list, i);
+      InfPeerId id;
+      if (!inf_peer_id_from_variant (child, &id))
+        return FALSE;
+      g_ptr_array_add (membership->inviters, inf_peer_id_copy (&id));
+    }
+  return TRUE;
 }
 
 static gboolean
@@ -54,6 +55,7 @@ membership_from_file (GVariant *body, InfKeypair *keypair, GError **error)
   g_autoptr (GVariant) certificate_field = g_variant_get_child_value (body, 1);
   g_autoptr (GVariant) revocations_field = g_variant_get_child_value (body, 2);
   g_autoptr (GVariant) issued_field = g_variant_get_child_value (body, 5);
+  g_autoptr (GVariant) inviters_field = g_variant_get_child_value (body, 6);
   g_autoptr (InfGrid) grid = inf_grid_from_variant (grid_field, error);
   if (!grid)
     return NULL;
@@ -74,7 +76,7 @@ membership_from_file (GVariant *body, InfKeypair *keypair, GError **error)
     return NULL;
   if (!inf_peer_id_equal (inf_certificate_get_peer_id (membership->certificate),
                           inf_keypair_get_peer_id (keypair))
-      || !read_issued (membership, issued_field))
+      || !read_issued (membership, issued_field) || !read_inviters (membership, inviters_field))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the membership file does not belong to this node's identity");
@@ -104,9 +106,7 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
       = inf_wire_decode (bytes, INF_KIND_MEMBERSHIP_FILE, FILE_TYPE, MAX_SIZE_BYTES, error);
   InfMembership *membership = body ? membership_from_file (body, keypair, error) : NULL;
 
-  if (membership)
-    read_inviters (membership, bytes);
-  else
+  if (!membership)
     g_prefix_error (error, "%s/" FILE_NAME ": ", state_dir);
   return membership;
 }
@@ -124,11 +124,12 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 gboolean
 inf_membership_save (const InfMembership *membership, const char *state_dir, GError **error)
 {
-  g_autoptr (GByteArray) inviters = g_byte_array_new ();
-  GVariantBuilder issued_list;
+  GVariantBuilder issued_list, inviters;
 
+  g_variant_builder_init (&inviters, G_VARIANT_TYPE ("aay"));
   for (guint i = 0; i < membership->inviters->len; i++)
-    g_byte_array_append (inviters, membership->inviters->pdata[i], sizeof (InfPeerId));
+    g_variant_builder_add_value (&inviters,
+                                 inf_peer_id_to_variant (membership->inviters->pdata[i]));
   g_variant_builder_init (&issued_list, G_VARIANT_TYPE ("a(taysx)"));
   for (guint i = 0; i < membership->issued->len; i++)
     {
@@ -140,13 +141,11 @@ inf_membership_save (const InfMembership *membership, const char *state_dir, GEr
   GBytes *revocations
       = membership->revocations ? inf_revocations_get_bytes (membership->revocations) : NULL;
   GVariant *body = g_variant_new (
-      "(@" INF_GRID_VARIANT_TYPE "@ay@aytt@a(taysx))", inf_grid_to_variant (membership->grid),
+      "(@" INF_GRID_VARIANT_TYPE "@ay@aytt@a(taysx)aay)", inf_grid_to_variant (membership->grid),
       inf_wire_variant_from_bytes (inf_certificate_get_bytes (membership->certificate)),
       inf_wire_variant_from_bytes (revocations), membership->next_serial,
-      membership->grant_ucredits, g_variant_builder_end (&issued_list));
-  g_autoptr (GBytes) bytes
-      = inf_wire_encode_extended (INF_KIND_MEMBERSHIP_FILE, body, INVITERS,
-                                  inf_wire_variant_from_data (inviters->data, inviters->len));
+      membership->grant_ucredits, g_variant_builder_end (&issued_list), &inviters);
+  g_autoptr (GBytes) bytes = inf_wire_encode (INF_KIND_MEMBERSHIP_FILE, body);
   return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
 }
 

@@ -284,8 +284,7 @@ inf_election_list (const InfElection *supernodes, gboolean are_supernodes)
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
       InfPeerInfo *member = value;
-      if (member->supernode != INF_SUPERNODE_UNKNOWN
-          && (member->supernode >= INF_SUPERNODE_ELECTED) == are_supernodes
+      if ((member->supernode >= INF_SUPERNODE_ELECTED) == are_supernodes
           && !inf_peer_id_equal (&member->id, &supernodes->self))
         g_ptr_array_add (list, inf_peer_info_ref (member));
     }

@@ -283,7 +283,7 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
       take_outcome (task, &outcome);
       inf_dht_state_clear (&outcome.state);
     }
-  /* An owner that starts, or has a release without the table, has done nothing. */
+  /* A replica that is still starting has done nothing. */
   else if (inf_error_is_refused (error) || inf_error_is_not_found (error))
     fail_owner (task, error);
   else if (!inf_error_is_unreachable (error)

@@ -11,11 +11,10 @@
 #define VOTE_TIMEOUT_MS 3000
 #define WRITE_AGAIN_S 1
 
-static const char *const versions[]
-    = { "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;",
-        NULL };
+static const char tables[]
+    = "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;";
 static const InfDbSchema schema
-    = { .what = "table", .application_id = 0x496e6654 /* "InfT" */, .versions = versions };
+    = { .what = "table", .application_id = 0x496e6654 /* "InfT" */, .sql = tables };
 
 typedef struct
 {

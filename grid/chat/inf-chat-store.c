@@ -44,23 +44,19 @@ typedef struct
   GTask *task;
 } Query;
 
-static const char *const versions[]
-    = { "CREATE TABLE rooms ("
-        "  id BLOB PRIMARY KEY, charter BLOB NOT NULL, served INTEGER NOT NULL) STRICT;"
-        "CREATE TABLE entries ("
-        "  room BLOB NOT NULL, author BLOB NOT NULL, written INTEGER NOT NULL,"
-        "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
-        "  size INTEGER NOT NULL, text TEXT NOT NULL, frame BLOB NOT NULL,"
-        "  PRIMARY KEY (room, author, written)) STRICT;"
-        "CREATE INDEX entries_by_number ON entries (room, number, size, verb);"
-        "CREATE INDEX entries_by_time ON entries (room, time);",
-        /* servers that missed each other's entries give the same numbers: the time orders them */
-        "DROP INDEX entries_by_number; DROP INDEX entries_by_time;"
-        "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);",
-        NULL };
+static const char tables[]
+    = "CREATE TABLE rooms ("
+      "  id BLOB PRIMARY KEY, charter BLOB NOT NULL, served INTEGER NOT NULL) STRICT;"
+      "CREATE TABLE entries ("
+      "  room BLOB NOT NULL, author BLOB NOT NULL, written INTEGER NOT NULL,"
+      "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
+      "  size INTEGER NOT NULL, text TEXT NOT NULL, frame BLOB NOT NULL,"
+      "  PRIMARY KEY (room, author, written)) STRICT;"
+      /* servers that missed each other's entries give the same numbers: the time orders them */
+      "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);";
 
 static const InfDbSchema schema
-    = { .what = "chat history", .application_id = 0x496e6643 /* "InfC" */, .versions = versions };
+    = { .what = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
 
 static Room *
 room_new (InfChatCharter *charter, gboolean is_served)

@@ -7,7 +7,7 @@ G_BEGIN_DECLS
 
 /* The messages are those of FUSE 7.31, with the differences that docs/folder.md lists. */
 #define INF_FOLDER_FUSE_MINOR 31
-#define INF_FOLDER_VERSION 2
+#define INF_FOLDER_VERSION 1
 #define INF_FOLDER_MAX_DATA_BYTES (1 << 20)
 #define INF_FOLDER_MAX_MESSAGE_BYTES (INF_FOLDER_MAX_DATA_BYTES + 4096)
 /* Among the flags of an open file: it does not change until it is recalled. */

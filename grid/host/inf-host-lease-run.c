@@ -92,9 +92,6 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
       send_ping (ping, (guint)left_ms);
       return;
     }
-  /* an earlier release has no such method, and saying so is an answer too */
-  if (inf_error_is_not_found (error))
-    g_clear_error (&error);
   if (error && !g_cancellable_is_cancelled (ping->check->lease->cancellable))
     {
       /* whatever the other one has said, this host is not to blame */
@@ -149,8 +146,7 @@ make_sandbox (InfHostLease *self)
       if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
-  /* clients with an earlier release start their own programs there, too */
-  if (program && !strchr (prepare->program_name, '/'))
+  if (prepare->program_kind == INF_PROGRAM_BUILTIN)
     {
       g_autofree char *inside = g_build_filename ("/app", prepare->program_name, NULL);
       inf_sandbox_config_add_bind (config, program, inside);

@@ -396,6 +396,6 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   Walk walk = { dir, store, pins, copy, outputs->files };
 
   return collect_dir (&walk, AT_FDCWD, dir->job_path, "", error)
-         && (!inf_lease_outputs_need_list (outputs)
+         && (inf_file_list_fits_message (outputs->files)
              || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error));
 }

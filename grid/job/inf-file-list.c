@@ -15,7 +15,8 @@
 
 #define JOB_DIR "/job"
 #define MAX_MISSING_PATH_BYTES 1024
-#define OBJECT_NAME_SIZE_BYTES (INF_SHA256_SIZE_BYTES + 16)
+/* An upper bound for the encoding of one entry without its strings. */
+#define ENTRY_OVERHEAD_BYTES 128
 
 static void
 listed_file_free (gpointer data)
@@ -121,7 +122,6 @@ inf_missing_reason_to_text (InfMissingReason reason)
     [INF_MISSING_NAME] = "its name doesn't print, has a “\\” or begins with “-”",
     [INF_MISSING_DEEP] = "it lies too deep",
     [INF_MISSING_MANY] = "there are too many files",
-    [INF_MISSING_EARLIER] = "its host has an earlier release of Infinity",
   };
 
   g_return_val_if_fail ((guint)reason < INF_N_MISSING_REASONS, NULL);
@@ -205,59 +205,85 @@ inf_file_list_count_bytes (const InfFileList *list)
 }
 
 /**
- * inf_file_list_name_object:
- * @object: an encoded list, as it lies in a store
- * @content_bytes: how much the files on it have together
+ * inf_file_list_fits_message:
+ * @list: a list
  *
- * Returns: (transfer floating): of type "ay", for a message to name it: its hash, its length and
- *   @content_bytes in little-endian
+ * Returns: whether it is small enough to be sent inline; otherwise it is sent as a stored object
  */
-GVariant *
-inf_file_list_name_object (const InfJobObject *object, guint64 content_bytes)
+gboolean
+inf_file_list_fits_message (const InfFileList *list)
 {
-  const guint64 numbers[] = { GUINT64_TO_LE (object->size_bytes), GUINT64_TO_LE (content_bytes) };
-  guint8 name[OBJECT_NAME_SIZE_BYTES];
+  gsize size_bytes = ENTRY_OVERHEAD_BYTES;
 
-  memcpy (name, object->sha256, sizeof object->sha256);
-  memcpy (name + sizeof object->sha256, numbers, sizeof numbers);
-  return inf_wire_variant_from_data (name, sizeof name);
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfListedFile *file = list->files->pdata[i];
+      size_bytes += ENTRY_OVERHEAD_BYTES + strlen (file->path)
+                    + (file->target ? strlen (file->target) : 0);
+    }
+  for (guint i = 0; i < list->missing->len; i++)
+    size_bytes += ENTRY_OVERHEAD_BYTES + strlen (((InfMissingFile *)list->missing->pdata[i])->path);
+  return size_bytes <= INF_FILE_LIST_MAX_INLINE_BYTES;
 }
 
 /**
- * inf_file_list_find_object:
- * @name: (nullable): what inf_file_list_name_object() gave, from anyone; %NULL names nothing
- * @ret_object: (out): the object; left alone on failure and for %NULL
- * @ret_content_bytes: (out) (optional): how much its files are said to have together
+ * inf_file_list_to_field:
+ * @list: sent inline, and sorted, unless @stored is set
+ * @stored: the encoded list as an object in the sender's store; all zero for none
+ * @content_bytes: the total size of the files in @stored
+ *
+ * Returns: (transfer floating): a value of type %INF_FILE_LIST_FIELD_TYPE
+ */
+GVariant *
+inf_file_list_to_field (InfFileList *list, const InfJobObject *stored, guint64 content_bytes)
+{
+  gboolean is_stored = inf_job_object_is_known (stored);
+  g_autoptr (GBytes) encoded = is_stored ? NULL : inf_file_list_encode (list);
+
+  return g_variant_new (
+      "(@ay@aytt)", inf_wire_variant_from_bytes (encoded),
+      inf_wire_variant_from_data (stored->sha256, is_stored ? sizeof stored->sha256 : 0),
+      is_stored ? stored->size_bytes : 0, is_stored ? content_bytes : 0);
+}
+
+/**
+ * inf_file_list_from_field:
+ * @field: of type %INF_FILE_LIST_FIELD_TYPE; untrusted
+ * @ret_stored: (out): the stored list to download; all zero for an inline list
+ * @ret_content_bytes: (out) (optional): the claimed total size of the files in @ret_stored
  * @error: #INF_ERROR_INVALID
  *
- * Returns: whether there is nothing wrong with @name
+ * Returns: (transfer full) (nullable): the inline list, or an empty one if @ret_stored is set
  */
-gboolean
-inf_file_list_find_object (GBytes *name, InfJobObject *ret_object, guint64 *ret_content_bytes,
-                           GError **error)
+InfFileList *
+inf_file_list_from_field (GVariant *field, InfJobObject *ret_stored, guint64 *ret_content_bytes,
+                          GError **error)
 {
-  gsize size = 0;
-  const guint8 *data = name ? g_bytes_get_data (name, &size) : NULL;
-  guint64 numbers[2];
-  InfJobObject object;
+  g_autoptr (GVariant) encoded = NULL, digest = NULL;
+  InfJobObject stored = { 0 };
+  guint64 content_bytes;
+  InfFileList *list = NULL;
 
-  if (!name)
-    return TRUE;
-  if (size == OBJECT_NAME_SIZE_BYTES)
+  g_variant_get (field, "(@ay@aytt)", &encoded, &digest, &stored.size_bytes, &content_bytes);
+  if (g_variant_get_size (digest) == sizeof stored.sha256)
+    g_variant_store (digest, stored.sha256);
+  if (inf_job_object_is_known (&stored) && stored.size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES
+      && g_variant_get_size (encoded) == 0)
+    list = inf_file_list_new ();
+  else if (g_variant_get_size (digest) == 0 && stored.size_bytes == 0 && content_bytes == 0
+           && g_variant_get_size (encoded) <= INF_FILE_LIST_MAX_INLINE_BYTES)
     {
-      memcpy (object.sha256, data, sizeof object.sha256);
-      memcpy (numbers, data + sizeof object.sha256, sizeof numbers);
-      object.size_bytes = GUINT64_FROM_LE (numbers[0]);
-      if (object.size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES && inf_job_object_is_known (&object))
-        {
-          *ret_object = object;
-          if (ret_content_bytes)
-            *ret_content_bytes = GUINT64_FROM_LE (numbers[1]);
-          return TRUE;
-        }
+      g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (encoded);
+      list = inf_file_list_decode (bytes, error);
     }
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a list of files is badly named");
-  return FALSE;
+  else
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid file list in a message");
+  if (!list)
+    return NULL;
+  *ret_stored = stored;
+  if (ret_content_bytes)
+    *ret_content_bytes = content_bytes;
+  return list;
 }
 
 static int

@@ -13,6 +13,10 @@ G_BEGIN_DECLS
 #define INF_FILE_LIST_MAX_SIZE_BYTES (128 * 1024 * 1024)
 #define INF_FILE_LIST_MAX_MISSING 1000
 
+/* A list in a message: its encoding, or the hash, size and total file size of a stored list. */
+#define INF_FILE_LIST_FIELD_TYPE "(ayaytt)"
+#define INF_FILE_LIST_MAX_INLINE_BYTES (128 * 1024)
+
 /**
  * InfListedKind:
  * @INF_LISTED_FILE: a regular file
@@ -56,7 +60,6 @@ typedef enum
   INF_MISSING_NAME,
   INF_MISSING_DEEP,
   INF_MISSING_MANY,
-  INF_MISSING_EARLIER,
   INF_N_MISSING_REASONS,
 } InfMissingReason;
 
@@ -97,9 +100,11 @@ gboolean inf_link_target_is_safe (const char *path, const char *target);
 char *inf_link_target_resolve (const char *path, const char *target);
 
 guint64 inf_file_list_count_bytes (const InfFileList *list);
-GVariant *inf_file_list_name_object (const InfJobObject *object, guint64 content_bytes);
-gboolean inf_file_list_find_object (GBytes *name, InfJobObject *ret_object,
-                                    guint64 *ret_content_bytes, GError **error);
+gboolean inf_file_list_fits_message (const InfFileList *list);
+GVariant *inf_file_list_to_field (InfFileList *list, const InfJobObject *stored,
+                                  guint64 content_bytes);
+InfFileList *inf_file_list_from_field (GVariant *field, InfJobObject *ret_stored,
+                                       guint64 *ret_content_bytes, GError **error);
 GBytes *inf_file_list_encode (InfFileList *list);
 InfFileList *inf_file_list_decode (GBytes *bytes, GError **error);
 

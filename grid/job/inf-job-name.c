@@ -2,14 +2,8 @@
 
 #include <string.h>
 
-/* What earlier releases take of a path. */
-#define PLAIN_MAX_BYTES 1024
-#define PLAIN_MAX_DEPTH 16
-
 #define FILE_NAME_MAX_BYTES 255
 #define OWN_PREFIX ".infinity-"
-
-typedef gboolean (*IsComponent) (const char *name, gsize length);
 
 static gboolean
 is_printable (const char *name, gsize length)
@@ -57,23 +51,6 @@ is_file_name (const char *name, gsize length)
          && !g_str_has_prefix (name, OWN_PREFIX) && is_printable (name, length);
 }
 
-static gboolean
-is_path (const char *path, gsize max_bytes, guint max_depth, IsComponent is_component)
-{
-  if (strlen (path) > max_bytes)
-    return FALSE;
-  for (guint depth = 0; depth < max_depth; depth++)
-    {
-      gsize length = strcspn (path, "/");
-      if (!is_component (path, length))
-        return FALSE;
-      if (path[length] == '\0')
-        return TRUE;
-      path += length + 1;
-    }
-  return FALSE;
-}
-
 /**
  * inf_job_name_is_safe:
  * @name: a name from anyone
@@ -98,17 +75,16 @@ inf_job_name_is_safe (const char *name)
 gboolean
 inf_job_path_is_safe (const char *path)
 {
-  return is_path (path, INF_JOB_PATH_MAX_BYTES, INF_JOB_PATH_MAX_DEPTH, is_file_name);
-}
-
-/**
- * inf_job_path_is_plain:
- * @path: a path from anyone
- *
- * Returns: whether releases that know the first version of %INF_PROTOCOL_JOBS alone take @path, too
- */
-gboolean
-inf_job_path_is_plain (const char *path)
-{
-  return is_path (path, PLAIN_MAX_BYTES, PLAIN_MAX_DEPTH, is_safe_component);
+  if (strlen (path) > INF_JOB_PATH_MAX_BYTES)
+    return FALSE;
+  for (guint depth = 0; depth < INF_JOB_PATH_MAX_DEPTH; depth++)
+    {
+      gsize length = strcspn (path, "/");
+      if (!is_file_name (path, length))
+        return FALSE;
+      if (path[length] == '\0')
+        return TRUE;
+      path += length + 1;
+    }
+  return FALSE;
 }

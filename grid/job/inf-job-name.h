@@ -10,6 +10,5 @@ G_BEGIN_DECLS
 
 gboolean inf_job_name_is_safe (const char *name);
 gboolean inf_job_path_is_safe (const char *path);
-gboolean inf_job_path_is_plain (const char *path);
 
 G_END_DECLS

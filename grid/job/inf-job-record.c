@@ -9,8 +9,6 @@
 /* A job's getters and its stored form. The state machine is in inf-job.c. */
 
 #define SHORT_ID_LENGTH 8
-/* Records of releases without KEEPING lack that step, and number the final states one lower. */
-#define FORMER_N_STEPS (INF_JOB_N_STEPS - 1)
 #define MAX_UNKEPT_BYTES 500
 
 static const char *const state_texts[] = {
@@ -546,7 +544,7 @@ read_steps (GVariant *value, InfJobStep *steps)
 {
   gsize n_steps = g_variant_n_children (value);
 
-  if (n_steps != INF_JOB_N_STEPS && n_steps != FORMER_N_STEPS)
+  if (n_steps != INF_JOB_N_STEPS)
     return FALSE;
   for (gsize i = 0; i < n_steps; i++)
     g_variant_get_child (value, i, "(xx)", &steps[i].began_unix_us, &steps[i].ended_unix_us);
@@ -628,8 +626,6 @@ inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
                      NULL, NULL, &state, &job->attempt, &job->round, &job->refusals,
                      &job->submitted_unix_us, &job->ended_unix_us, &steps, &hosts, &past, &excluded,
                      &ending, &progress, &rest);
-      if (g_variant_n_children (steps) == FORMER_N_STEPS && state >= INF_JOB_KEEPING)
-        state++;
       if (state < INF_JOB_N_STATES && read_steps (steps, job->steps)
           && read_hosts (hosts, job->hosts) && read_hosts (past, job->past_hosts)
           && read_excluded (excluded, job->excluded) && read_ending (ending, job))

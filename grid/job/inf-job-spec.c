@@ -6,12 +6,6 @@
 
 #include <string.h>
 
-const char *const inf_job_spec_former_types[] = {
-  "(ys(ayt)asa(ssayt)asssuutttubs)", /* no dictionary */
-  "(ys(ayt)asa(ssayt)asssuutttub)",  /* nor internet */
-  NULL,
-};
-
 static const char *const kind_texts[] = { "builtin", "own", "installed" };
 
 const char *
@@ -387,21 +381,6 @@ inputs_from_variant (InfJobSpec *spec, GVariant *inputs, GError **error)
   return TRUE;
 }
 
-/* Returns: (transfer full): the same of type %INF_JOB_SPEC_TYPE */
-static GVariant *
-complete (GVariant *former)
-{
-  g_autoptr (GPtrArray) children = g_ptr_array_new_with_free_func ((GDestroyNotify)g_variant_unref);
-
-  for (gsize i = 0; i < g_variant_n_children (former); i++)
-    g_ptr_array_add (children, g_variant_get_child_value (former, i));
-  if (g_variant_is_of_type (former, G_VARIANT_TYPE (inf_job_spec_former_types[1])))
-    g_ptr_array_add (children, g_variant_ref_sink (g_variant_new_string ("")));
-  g_ptr_array_add (children, g_variant_ref_sink (g_variant_new ("a{sv}", NULL)));
-  return g_variant_ref_sink (
-      g_variant_new_tuple ((GVariant *const *)children->pdata, children->len));
-}
-
 /* Puts what @dictionary has for @key in the place of @strv, if it has it. */
 void
 inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv)
@@ -414,19 +393,9 @@ inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv)
   *strv = found;
 }
 
-static gboolean
-is_former (GVariant *value)
-{
-  for (const char *const *type = inf_job_spec_former_types; *type; type++)
-    if (g_variant_is_of_type (value, G_VARIANT_TYPE (*type)))
-      return TRUE;
-  return FALSE;
-}
-
 /**
  * inf_job_spec_from_variant:
- * @value: from anyone; in normal form, of type %INF_JOB_SPEC_TYPE or one of
- *   inf_job_spec_former_types
+ * @value: from anyone; in normal form, of type %INF_JOB_SPEC_TYPE
  * @error: as inf_job_spec_validate()
  *
  * Returns: (transfer full) (nullable): a valid spec
@@ -440,10 +409,9 @@ inf_job_spec_from_variant (GVariant *value, GError **error)
   g_autoptr (GVariant) inputs = NULL;
   g_autoptr (GVariant) more = NULL;
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_BUILTIN, "");
-  g_autoptr (GVariant) whole = is_former (value) ? complete (value) : g_variant_ref (value);
   guint64 size_bytes;
 
-  if (!g_variant_is_of_type (whole, G_VARIANT_TYPE (INF_JOB_SPEC_TYPE))
+  if (!g_variant_is_of_type (value, G_VARIANT_TYPE (INF_JOB_SPEC_TYPE))
       || g_variant_get_size (value) > INF_JOB_SPEC_MAX_SIZE_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this is no job's description");
@@ -451,7 +419,7 @@ inf_job_spec_from_variant (GVariant *value, GError **error)
     }
   g_strfreev (g_steal_pointer (&spec->args));
   g_strfreev (g_steal_pointer (&spec->outputs));
-  g_variant_get (whole, "(y&s(@ayt)^as@a(ssayt)^as&s&suutttub&s@a{sv})", &kind, &program, &digest,
+  g_variant_get (value, "(y&s(@ayt)^as@a(ssayt)^as&s&suutttub&s@a{sv})", &kind, &program, &digest,
                  &size_bytes, &spec->args, &inputs, &spec->outputs, &name, &to, &spec->nodes,
                  &spec->slots, &spec->memory_bytes, &spec->time_limit_us, &spec->max_price_ucredits,
                  &spec->retries, &spec->wait_for_hosts, &internet, &more);

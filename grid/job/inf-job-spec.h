@@ -167,10 +167,6 @@ InfJobInput *inf_job_spec_add_input (InfJobSpec *spec, const char *name, const c
 
 gboolean inf_job_spec_validate (const InfJobSpec *spec, GError **error);
 
-/* Which earlier releases have stored, the latest first; %NULL-terminated. No two types have bytes
- * in common, this one's included. */
-extern const char *const inf_job_spec_former_types[];
-
 GVariant *inf_job_spec_to_variant (const InfJobSpec *spec);
 InfJobSpec *inf_job_spec_from_variant (GVariant *value, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);

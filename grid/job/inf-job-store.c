@@ -19,42 +19,26 @@ struct _InfJobStore
   InfDb *db;
 };
 
-static const char *const versions[] = {
-  "CREATE TABLE jobs ("
-  "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
-  "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
-  "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL);"
-  "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
-  "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);",
-  /* the reason for programs, NULL for none */
-  "ALTER TABLE jobs ADD COLUMN cause BLOB;",
-  /* why the result of a finished job is not on the disk, NULL when it is; what else became of it,
-   * NULL for nothing to be told; and what hosts brought home for results that are still to be
-   * written */
-  "ALTER TABLE jobs ADD COLUMN unkept TEXT;"
-  "ALTER TABLE jobs ADD COLUMN copied_to TEXT;"
-  "ALTER TABLE jobs ADD COLUMN notice TEXT;"
-  "CREATE TABLE parts ("
-  "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
-  "  statement BLOB NOT NULL, PRIMARY KEY (job, host));",
-  /* a host may bring something home in each attempt */
-  "CREATE TABLE new_parts ("
-  "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
-  "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));"
-  "INSERT INTO new_parts SELECT * FROM parts;"
-  "DROP TABLE parts;"
-  "ALTER TABLE new_parts RENAME TO parts;",
-  NULL,
-};
+static const char tables[]
+    = "CREATE TABLE jobs ("
+      "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
+      "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
+      "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
+      /* cause: the reason as a code and fields; unkept: why the result was not saved */
+      "  cause BLOB, unkept TEXT, copied_to TEXT, notice TEXT);"
+      /* one index for each kind of listing, so that none reads jobs that it does not show */
+      "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
+      "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
+      "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"
+      "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
+      "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
+      /* the outputs of each host and attempt, until the result is saved */
+      "CREATE TABLE parts ("
+      "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
+      "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));";
 
-static const InfDbSchema schema = { .what = "job store", .versions = versions };
-
-/* One for each way of listing, so that no listing reads, or sorts, the jobs that it does not show.
- * Files of earlier releases may lack them. */
-static const char indices[]
-    = "CREATE INDEX IF NOT EXISTS jobs_by_time ON jobs (submitted_unix_us);"
-      "CREATE INDEX IF NOT EXISTS jobs_by_end ON jobs (finished, submitted_unix_us);"
-      "CREATE INDEX IF NOT EXISTS jobs_by_state ON jobs (state, submitted_unix_us);";
+static const InfDbSchema schema
+    = { .what = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
 
 /* What a crash may have left of jobs that are kept */
 static const char forget_parts[]
@@ -78,10 +62,7 @@ inf_job_store_open (const char *path, GError **error)
 
   g_atomic_ref_count_init (&store->ref_count);
   store->db = inf_db_open (path, &schema, error);
-  return store->db && inf_db_run (store->db, indices, error)
-                 && inf_db_run (store->db, forget_parts, error)
-             ? g_steal_pointer (&store)
-             : NULL;
+  return store->db && inf_db_run (store->db, forget_parts, error) ? g_steal_pointer (&store) : NULL;
 }
 
 InfJobStore *
@@ -323,8 +304,6 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
         return (InfJobRows *)g_steal_pointer (&rows);
       Row *row = g_new0 (Row, 1);
       row->spec = column_variant (statement, 0, INF_JOB_SPEC_TYPE);
-      for (const char *const *type = inf_job_spec_former_types; !row->spec && *type; type++)
-        row->spec = column_variant (statement, 0, *type);
       row->record = column_variant (statement, 1, INF_JOB_TYPE);
       row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
       row->cause = column_variant (statement, 3, "a{sv}");

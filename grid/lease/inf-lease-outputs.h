@@ -12,8 +12,8 @@ G_BEGIN_DECLS
  * InfLeaseOutputs:
  * @lease_id: the lease
  * @files: what the job made or changed, and what of it can't be brought home
- * @list: the object that has all of @files, when the message has no room for them or no words; all
- *   zero otherwise
+ * @list: the object that has all of @files, if that is too large for the message; all zero
+ *   otherwise
  *
  * The reply to `lease.outputs`: what a host says its /job holds, signed by the host, so that a
  * result can be traced to it.
@@ -27,7 +27,6 @@ typedef struct
 
 void inf_lease_outputs_init (InfLeaseOutputs *outputs);
 void inf_lease_outputs_clear (InfLeaseOutputs *outputs);
-gboolean inf_lease_outputs_need_list (const InfLeaseOutputs *outputs);
 GBytes *inf_lease_outputs_encode (const InfLeaseOutputs *outputs, const InfKeypair *host);
 gboolean inf_lease_outputs_decode (InfLeaseOutputs *outputs, GBytes *bytes,
                                    const InfPublicKey *host, GError **error);

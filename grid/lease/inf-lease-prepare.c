@@ -5,17 +5,10 @@
 #include "grid/lease/inf-message-private.h"
 
 #define PARTICIPANT_TYPE "(uayasu)"
-#define INPUT_TYPE "(sayt)"
-#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysayt)a" INPUT_TYPE "tt)"
+#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysayt)" INF_FILE_LIST_FIELD_TYPE "ttb)"
 #define PREPARED_TYPE "(sas)"
 #define PREPARE_MAX_SIZE_BYTES (512 * 1024)
 #define PREPARED_MAX_SIZE_BYTES (64 * 1024)
-/* What the message itself may list, as earlier releases take it. */
-#define MAX_INPUTS 64
-/* An addition: of use only to releases that know the second version of INF_PROTOCOL_JOBS. */
-#define ADDITION_LIST 1
-/* Without content; sent only to hosts whose record says that they can. */
-#define ADDITION_SHARED_FOLDER 2
 #define MAX_ADDRESS_BYTES 64
 #define MAX_WARNINGS 32
 #define MAX_WARNING_BYTES 512
@@ -77,26 +70,6 @@ digest_of (const InfJobObject *object)
 }
 
 /**
- * inf_lease_prepare_needs_list:
- * @files: what is to lie in /job
- *
- * Returns: whether the message can't tell all of it, so that a list is needed, which hosts with the
- *   first version of %INF_PROTOCOL_JOBS don't know
- */
-gboolean
-inf_lease_prepare_needs_list (const InfFileList *files)
-{
-  for (guint i = 0; i < files->files->len; i++)
-    {
-      const InfListedFile *file = files->files->pdata[i];
-      if (file->kind != INF_LISTED_FILE || (file->mode & 0111) != 0
-          || !inf_job_name_is_safe (file->path))
-        return TRUE;
-    }
-  return files->files->len > MAX_INPUTS;
-}
-
-/**
  * inf_lease_prepare_encode:
  * @prepare: as inf_lease_prepare_decode() takes
  *
@@ -105,7 +78,7 @@ inf_lease_prepare_needs_list (const InfFileList *files)
 GBytes *
 inf_lease_prepare_encode (const InfLeasePrepare *prepare)
 {
-  GVariantBuilder participants, inputs;
+  GVariantBuilder participants;
 
   g_variant_builder_init (&participants, G_VARIANT_TYPE ("a" PARTICIPANT_TYPE));
   for (guint i = 0; i < prepare->participants->len; i++)
@@ -115,33 +88,15 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
                              inf_public_key_to_variant (&one->public_key), one->addresses,
                              one->slots);
     }
-  g_variant_builder_init (&inputs, G_VARIANT_TYPE ("a" INPUT_TYPE));
-  gboolean has_list = inf_job_object_is_known (&prepare->list);
-  for (guint i = 0; !has_list && i < prepare->files->files->len; i++)
-    {
-      const InfListedFile *file = prepare->files->files->pdata[i];
-      g_variant_builder_add (&inputs, "(s@ayt)", file->path, digest_of (&file->object),
-                             file->object.size_bytes);
-    }
   GVariant *body = g_variant_new (
-      "(@ay@aya" PARTICIPANT_TYPE "u(ys@ayt)a" INPUT_TYPE "tt)",
+      "(@ay@aya" PARTICIPANT_TYPE "u(ys@ayt)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
       inf_wire_variant_from_data (prepare->lease_id, sizeof prepare->lease_id),
       inf_wire_variant_from_data (prepare->job_id, sizeof prepare->job_id), &participants,
       prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
-      digest_of (&prepare->program), prepare->program.size_bytes, &inputs, prepare->memory_bytes,
-      prepare->time_limit_us);
-  if (!has_list && !prepare->shares_folder)
-    return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
-
-  GVariantBuilder additions = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yay)"));
-  if (has_list)
-    g_variant_builder_add (&additions, "(y@ay)", ADDITION_LIST,
-                           inf_file_list_name_object (&prepare->list, prepare->list_content_bytes));
-  if (prepare->shares_folder)
-    g_variant_builder_add (&additions, "(y@ay)", ADDITION_SHARED_FOLDER,
-                           inf_wire_variant_from_data ("", 0));
-  return inf_wire_encode_with_additions (INF_KIND_LEASE_PREPARE, body,
-                                         g_variant_builder_end (&additions));
+      digest_of (&prepare->program), prepare->program.size_bytes,
+      inf_file_list_to_field (prepare->files, &prepare->list, prepare->list_content_bytes),
+      prepare->memory_bytes, prepare->time_limit_us, prepare->shares_folder);
+  return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
 }
 
 /* "ip:port" or "[ip]:port". Names are not taken: to resolve one would be to contact whom it likes.
@@ -206,33 +161,6 @@ read_object (GVariant *digest, guint64 size_bytes, InfJobObject *object, GError 
 }
 
 static gboolean
-read_inputs (GVariant *value, InfLeasePrepare *prepare, GError **error)
-{
-  g_autoptr (GHashTable) names = g_hash_table_new (g_str_hash, g_str_equal);
-  gsize n = g_variant_n_children (value);
-
-  if (n > MAX_INPUTS)
-    return inf_message_invalid (error, "a job has too many inputs");
-  for (gsize i = 0; i < n; i++)
-    {
-      const char *name;
-      g_autoptr (GVariant) digest = NULL;
-      guint64 size_bytes;
-
-      g_variant_get_child (value, i, "(&s@ayt)", &name, &digest, &size_bytes);
-      if (!inf_job_name_is_safe (name))
-        return inf_message_invalid (error, "an input's name would not stay in /job");
-      InfListedFile *file = inf_file_list_add (prepare->files, name, INF_LISTED_FILE);
-      file->mode = 0644;
-      if (!g_hash_table_add (names, file->path))
-        return inf_message_invalid (error, "two inputs of a job have one name");
-      if (!read_object (digest, size_bytes, &file->object, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
-static gboolean
 read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
 {
   g_autoptr (GVariant) digest = NULL;
@@ -258,15 +186,20 @@ read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
   g_autoptr (GVariant) lease_id = NULL, job_id = NULL, participants = NULL;
   g_autoptr (GVariant) program = NULL, inputs = NULL;
 
-  g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysayt)@a" INPUT_TYPE "tt)", &lease_id,
-                 &job_id, &participants, &prepare->own_index, &program, &inputs,
-                 &prepare->memory_bytes, &prepare->time_limit_us);
+  g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysayt)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
+                 &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs,
+                 &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
   if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "a lease's id",
                               error)
       || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "a job's id",
                                  error)
       || !read_participants (participants, prepare, error)
-      || !read_program (program, prepare, error) || !read_inputs (inputs, prepare, error))
+      || !read_program (program, prepare, error))
+    return FALSE;
+  inf_file_list_unref (prepare->files);
+  prepare->files
+      = inf_file_list_from_field (inputs, &prepare->list, &prepare->list_content_bytes, error);
+  if (!prepare->files)
     return FALSE;
   if (prepare->own_index < 2 || prepare->own_index > prepare->participants->len)
     return inf_message_invalid (error, "the receiver is none of the job's hosts");
@@ -292,18 +225,12 @@ inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **erro
 {
   g_autoptr (GVariant) body = inf_wire_decode (
       bytes, INF_KIND_LEASE_PREPARE, G_VARIANT_TYPE (PREPARE_TYPE), PREPARE_MAX_SIZE_BYTES, error);
-  g_autoptr (GBytes) list = NULL;
   InfLeasePrepare found;
 
   if (!body)
     return FALSE;
   inf_lease_prepare_init (&found);
-  list = inf_wire_find_addition (bytes, G_VARIANT_TYPE (PREPARE_TYPE), ADDITION_LIST);
-  g_autoptr (GBytes) shared
-      = inf_wire_find_addition (bytes, G_VARIANT_TYPE (PREPARE_TYPE), ADDITION_SHARED_FOLDER);
-  found.shares_folder = shared != NULL;
-  if (!read_prepare (body, &found, error)
-      || !inf_file_list_find_object (list, &found.list, &found.list_content_bytes, error))
+  if (!read_prepare (body, &found, error))
     {
       inf_lease_prepare_clear (&found);
       return FALSE;

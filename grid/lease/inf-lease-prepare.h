@@ -41,8 +41,7 @@ typedef struct
  * one is called
  * @program: its content; zero for an installed one
  * @files: what is to lie in /job, besides the program; nothing where there is a @list
- * @list: the object that has all of it, when the message has no room for that or no words; all zero
- *   otherwise
+ * @list: the object that has all of it, if that is too large for the message; all zero otherwise
  * @list_content_bytes: how much the files on the list have together
  * @memory_bytes: limit for the whole lease; 0: the host's own
  * @time_limit_us: how long the program may run
@@ -80,7 +79,6 @@ typedef struct
 
 void inf_lease_prepare_init (InfLeasePrepare *prepare);
 void inf_lease_prepare_clear (InfLeasePrepare *prepare);
-gboolean inf_lease_prepare_needs_list (const InfFileList *files);
 GBytes *inf_lease_prepare_encode (const InfLeasePrepare *prepare);
 gboolean inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **error);
 

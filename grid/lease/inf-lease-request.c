@@ -8,14 +8,11 @@
 
 #include <string.h>
 
-/* job id, slots, memory, highest price, duration, program, architecture, Open MPI series */
-#define REQUEST_TYPE G_VARIANT_TYPE ("(ayuttxsss)")
+/* job id, slots, memory, highest price, duration, program, architecture, Open MPI series,
+ * internet hosts, library names separated by spaces */
+#define REQUEST_TYPE G_VARIANT_TYPE ("(ayuttxsssss)")
 #define MAX_SIZE_BYTES 2048
 #define MAX_TEXT_BYTES 128
-/* Hosts that don't know of it don't say that they let jobs out, and are not asked. */
-#define ADDITION_INTERNET 1
-/* Names with spaces between them. Where a host doesn't know of it, its loader tells later. */
-#define ADDITION_LIBRARIES 2
 #define MAX_LIBRARIES_BYTES 900
 
 void
@@ -63,28 +60,19 @@ text_or_null (const char *text)
 GBytes *
 inf_lease_request_encode (const InfLeaseRequest *request)
 {
-  GVariant *body = g_variant_new (
-      "(@ayuttxsss)", inf_wire_variant_from_data (request->job_id, sizeof request->job_id),
-      request->slots, request->memory_bytes, request->max_price_ucredits, request->duration_us,
-      text_or_empty (request->program), text_or_empty (request->arch),
-      text_or_empty (request->open_mpi_series));
-  g_auto (GVariantBuilder) additions = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yay)"));
   g_autoptr (GString) libraries = g_string_new (NULL);
 
   for (char **name = request->libraries; name && *name; name++)
     if (libraries->len + strlen (*name) < MAX_LIBRARIES_BYTES)
       g_string_append_printf (libraries, "%s%s", libraries->len > 0 ? " " : "", *name);
-  if (!request->internet && libraries->len == 0)
-    return inf_wire_encode (INF_KIND_LEASE_REQUEST, body);
-  if (request->internet)
-    g_variant_builder_add (
-        &additions, "(y@ay)", ADDITION_INTERNET,
-        inf_wire_variant_from_data (request->internet, strlen (request->internet)));
-  if (libraries->len > 0)
-    g_variant_builder_add (&additions, "(y@ay)", ADDITION_LIBRARIES,
-                           inf_wire_variant_from_data (libraries->str, libraries->len));
-  return inf_wire_encode_with_additions (INF_KIND_LEASE_REQUEST, body,
-                                         g_variant_builder_end (&additions));
+  return inf_wire_encode (
+      INF_KIND_LEASE_REQUEST,
+      g_variant_new ("(@ayuttxsssss)",
+                     inf_wire_variant_from_data (request->job_id, sizeof request->job_id),
+                     request->slots, request->memory_bytes, request->max_price_ucredits,
+                     request->duration_us, text_or_empty (request->program),
+                     text_or_empty (request->arch), text_or_empty (request->open_mpi_series),
+                     text_or_empty (request->internet), libraries->str));
 }
 
 /* A word that can stand in a message to a person: short, printable, without spaces. */
@@ -121,31 +109,10 @@ check_ranges (gsize job_id_size, guint slots, gint64 duration_us, GError **error
   return FALSE;
 }
 
-/* Returns: FALSE when there is one that makes no sense */
 static gboolean
-read_internet (GBytes *bytes, char **ret_names, GError **error)
+read_libraries (const char *text, char ***ret_names, GError **error)
 {
-  g_autoptr (GBytes) found = inf_wire_find_addition (bytes, REQUEST_TYPE, ADDITION_INTERNET);
-  gsize size = found ? g_bytes_get_size (found) : 0;
-  g_autofree char *names = size ? g_strndup (g_bytes_get_data (found, NULL), size) : NULL;
-
-  if (found && (!names || strlen (names) != size || !inf_name_list_is_valid (names)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease request for the internet without names of hosts");
-      return FALSE;
-    }
-  *ret_names = g_steal_pointer (&names);
-  return TRUE;
-}
-
-static gboolean
-read_libraries (GBytes *bytes, char ***ret_names, GError **error)
-{
-  g_autoptr (GBytes) found = inf_wire_find_addition (bytes, REQUEST_TYPE, ADDITION_LIBRARIES);
-  gsize size = found ? g_bytes_get_size (found) : 0;
-  g_autofree char *text = size ? g_strndup (g_bytes_get_data (found, NULL), size) : NULL;
-  g_auto (GStrv) names = text ? g_strsplit (text, " ", -1) : NULL;
+  g_auto (GStrv) names = *text ? g_strsplit (text, " ", -1) : NULL;
 
   for (char **name = names; name && *name; name++)
     if (!inf_library_name_is_plain (*name))
@@ -173,20 +140,25 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
     return FALSE;
 
   g_autoptr (GVariant) job_id = NULL;
-  const char *program, *arch, *series;
+  const char *program, *arch, *series, *internet, *library_names;
   guint slots;
   guint64 memory_bytes, max_price_ucredits;
   gint64 duration_us;
-  g_variant_get (body, "(@ayuttx&s&s&s)", &job_id, &slots, &memory_bytes, &max_price_ucredits,
-                 &duration_us, &program, &arch, &series);
+  g_variant_get (body, "(@ayuttx&s&s&s&s&s)", &job_id, &slots, &memory_bytes, &max_price_ucredits,
+                 &duration_us, &program, &arch, &series, &internet, &library_names);
 
   gsize job_id_size;
   const void *job_id_data = g_variant_get_fixed_array (job_id, &job_id_size, 1);
-  g_autofree char *internet = NULL;
   g_auto (GStrv) libraries = NULL;
   if (!check_ranges (job_id_size, slots, duration_us, error)
-      || !read_internet (bytes, &internet, error) || !read_libraries (bytes, &libraries, error))
+      || !read_libraries (library_names, &libraries, error))
     return FALSE;
+  if (*internet && !inf_name_list_is_valid (internet))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "lease request with an invalid list of internet hosts");
+      return FALSE;
+    }
   if (!is_plain_word (program) || !is_plain_word (arch) || !is_plain_word (series))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
@@ -202,7 +174,7 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
   request->program = text_or_null (program);
   request->arch = text_or_null (arch);
   request->open_mpi_series = text_or_null (series);
-  request->internet = g_steal_pointer (&internet);
+  request->internet = text_or_null (internet);
   request->libraries = g_steal_pointer (&libraries);
   return TRUE;
 }

@@ -224,16 +224,3 @@ inf_lease_verify (const InfLease *lease, const InfPublicKey *host, const InfPubl
     }
   return TRUE;
 }
-
-/**
- * inf_lease_outlasts_outages:
- * @lease: a lease
- *
- * Returns: whether both meters stand still while no voucher gets through. Hosts of an earlier
- *   release, whose meters don't, give a grace of one step
- */
-gboolean
-inf_lease_outlasts_outages (const InfLease *lease)
-{
-  return lease->terms.grace_us > lease->terms.step_us;
-}

@@ -44,7 +44,6 @@ InfLease *inf_lease_ref (InfLease *lease);
 void inf_lease_unref (InfLease *lease);
 
 const InfLeaseTerms *inf_lease_get_terms (const InfLease *lease);
-gboolean inf_lease_outlasts_outages (const InfLease *lease);
 GBytes *inf_lease_get_bytes (const InfLease *lease);
 gboolean inf_lease_verify (const InfLease *lease, const InfPublicKey *host,
                            const InfPublicKey *client, const InfLeaseRequest *request,

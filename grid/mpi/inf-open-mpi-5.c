@@ -76,7 +76,5 @@ const InfOpenMpi inf_open_mpi_5 = {
   .warning = INF_SETPGID_WARNING ("plm:ssh"),
   /* Debian's and Ubuntu's crash over "a : b" (github.com/open-mpi/ompi/issues/13303). */
   .has_one_program = TRUE,
-  /* Debian's mpiexec reads twice as much at once, which its prted drops, and the job goes on. */
-  .stdin_piece_bytes = 4096,
   .configure = configure,
 };

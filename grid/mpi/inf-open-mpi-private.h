@@ -34,7 +34,6 @@ gboolean inf_daemon_field_is_uri (const char *value);
  * @warning: a regular expression for a line, with its end, that mpiexec may print and that means
  *   nothing; see inf-mpiexec-output.c
  * @has_one_program: whether its mpiexec can be given one program only
- * @stdin_piece_bytes: see inf_open_mpi_get_stdin_piece_bytes()
  * @configure: tells it about the job network and the sandbox, which has a log or not
  *
  * A file of its own has one of these: inf-open-mpi-MAJOR.c. Another is a file and a line in
@@ -48,7 +47,6 @@ struct _InfOpenMpi
   const InfDaemonField *fields;
   const char *warning;
   gboolean has_one_program;
-  gsize stdin_piece_bytes;
   void (*configure) (InfSandboxConfig *config, gboolean has_log);
 };
 

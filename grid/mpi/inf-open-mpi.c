@@ -24,17 +24,6 @@ inf_open_mpi_find (const char *version)
 }
 
 /**
- * inf_open_mpi_get_stdin_piece_bytes:
- *
- * Returns: the most that its mpiexec may get by one read of standard input; 0 for any amount
- */
-gsize
-inf_open_mpi_get_stdin_piece_bytes (const InfOpenMpi *mpi)
-{
-  return mpi->stdin_piece_bytes;
-}
-
-/**
  * inf_open_mpi_configure:
  * @mpi: the series that the sandbox's programs are of
  * @config: a participant's sandbox

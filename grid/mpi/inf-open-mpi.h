@@ -13,7 +13,6 @@ G_BEGIN_DECLS
 typedef struct _InfOpenMpi InfOpenMpi;
 
 const InfOpenMpi *inf_open_mpi_find (const char *version);
-gsize inf_open_mpi_get_stdin_piece_bytes (const InfOpenMpi *mpi);
 void inf_open_mpi_configure (const InfOpenMpi *mpi, InfSandboxConfig *config, const char *log);
 void inf_open_mpi_probe (InfSandboxReport *report);
 

@@ -555,10 +555,3 @@ inf_job_launcher_send_stdin_by_network (InfJobLauncher *launcher)
 {
   launcher->has_stdin_by_network = TRUE;
 }
-
-/* As inf_open_mpi_get_stdin_piece_bytes(), of a launcher that is prepared. */
-gsize
-inf_job_launcher_get_stdin_piece_bytes (InfJobLauncher *launcher)
-{
-  return inf_open_mpi_get_stdin_piece_bytes (launcher->mpi);
-}

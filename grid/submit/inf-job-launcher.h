@@ -44,6 +44,5 @@ void inf_job_launcher_stop_async (InfJobLauncher *launcher, GAsyncReadyCallback 
 gboolean inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                        GError **error);
 void inf_job_launcher_send_stdin_by_network (InfJobLauncher *launcher);
-gsize inf_job_launcher_get_stdin_piece_bytes (InfJobLauncher *launcher);
 
 G_END_DECLS

@@ -17,10 +17,6 @@
 
 typedef struct _Stop Stop;
 
-/* of INF_PROTOCOL_JOBS */
-#define VERSION_OF_LONE_PROGRAMS 3
-#define VERSION_OF_STDIN_BY_NETWORK 4
-
 struct _InfJobProgram
 {
   InfJobContext *context;
@@ -379,22 +375,11 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
   answer_free (answer);
 }
 
-/* Returns: whether rank 0's host knows that version of the protocol for jobs */
-static gboolean
-first_host_speaks (InfJobProgram *self, guint version)
-{
-  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[0];
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &host->peer_id);
-
-  return info && info->protocols.newest[INF_PROTOCOL_JOBS] >= version;
-}
-
 static gboolean
 can_run_alone (InfJobProgram *self)
 {
   return inf_job_spec_count_ranks (inf_job_get_spec (self->job)) == 1
-         && inf_job_get_hosts (self->job)->len == 1
-         && first_host_speaks (self, VERSION_OF_LONE_PROGRAMS);
+         && inf_job_get_hosts (self->job)->len == 1;
 }
 
 /**
@@ -560,18 +545,14 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   answer_free (answer);
 }
 
-/* mpiexec is the last choice: it reads all that it can get, whatever the program takes, and fails
- * when the program ends meanwhile. A restarted node has nobody's standard input any more.
+/* Standard input bypasses mpiexec, which reads ahead without limit and fails when the program ends
+ * meanwhile. It does not survive a restart of this node.
  *
  * @ret_fd: (out): for the launcher; left alone where it has nothing to read */
 static gboolean
 open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
 {
   gboolean has_mpiexec = inf_job_launcher_get_sandbox (self->launcher) != NULL;
-  gboolean by_network
-      = has_mpiexec && self->seat && first_host_speaks (self, VERSION_OF_STDIN_BY_NETWORK);
-  gsize piece_bytes
-      = has_mpiexec && !by_network ? inf_job_launcher_get_stdin_piece_bytes (self->launcher) : 0;
 
   if (!self->in && !inf_job_get_spec (self->job)->needs_stdin)
     return TRUE;
@@ -581,8 +562,14 @@ open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
                            "its standard input was lost when this node was restarted");
       return FALSE;
     }
-  int fd = inf_job_stdin_open (self->in, piece_bytes, error);
-  if (fd >= 0 && by_network)
+  if (has_mpiexec && !self->seat)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
+                           "cannot send standard input: the job network is not available");
+      return FALSE;
+    }
+  int fd = inf_job_stdin_open (self->in, error);
+  if (fd >= 0 && has_mpiexec)
     {
       inf_job_seat_offer_stdin (self->seat, fd);
       inf_job_launcher_send_stdin_by_network (self->launcher);

@@ -258,7 +258,7 @@ hash_all (Hashing *hashing, GError **error)
   for (guint i = hashing->earlier ? hashing->earlier->len : 0; i > 0; i--)
     if (!add_restart_files (hashing, hashing->earlier->pdata[i - 1], error))
       return FALSE;
-  return !inf_lease_prepare_needs_list (staged->files)
+  return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
 }
 

@@ -14,9 +14,7 @@
  *
  * What comes through a pipe can be read once, and is read ahead of the program. So the kernel moves
  * it from that pipe to one of each attempt's own, and it is known whether anything has gone: only
- * then is there nothing left for another attempt.
- *
- * A reader that must get small pieces has a pipe with room for one, also for a file. */
+ * then is there nothing left for another attempt. */
 
 /* more than any pipe holds */
 #define MOST_AT_ONCE_BYTES (1 << 20)
@@ -28,8 +26,6 @@ struct _InfJobStdin
   off_t begin; /* of a file: what was read before the job had it is not the job's */
 
   int to; /* the attempt's pipe; -1 when it has all, or none is there */
-  gsize piece_bytes;
-  off_t offset; /* of what it gets next of a file */
   guint source;
   gboolean has_moved;
 };
@@ -81,19 +77,6 @@ has_room (int fd)
   return poll (&wait, 1, 0) > 0;
 }
 
-/* Not every file can be spliced. A pipe that has room takes this much without blocking. */
-static gssize
-copy_piece (InfJobStdin *in)
-{
-  char piece[PIPE_BUF];
-  gssize n = pread (in->fd, piece, MIN (sizeof piece, in->piece_bytes), in->offset);
-
-  if (n > 0)
-    n = write (in->to, piece, (gsize)n);
-  in->offset += MAX (n, 0);
-  return n;
-}
-
 static void wait_for (InfJobStdin *in, int fd, GIOCondition condition);
 
 /* There is something to be read, or room for it. Neither pipe is made non-blocking: the one is
@@ -102,11 +85,10 @@ static gboolean
 on_ready (int fd, GIOCondition condition, gpointer user_data)
 {
   InfJobStdin *in = user_data;
-  gssize n = in->is_file ? copy_piece (in)
-                         : splice (in->fd, NULL, in->to, NULL, in->piece_bytes, SPLICE_F_NONBLOCK);
+  gssize n = splice (in->fd, NULL, in->to, NULL, MOST_AT_ONCE_BYTES, SPLICE_F_NONBLOCK);
 
   in->source = 0;
-  if (n > 0 && !in->is_file)
+  if (n > 0)
     in->has_moved = TRUE;
   if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
     {
@@ -150,7 +132,6 @@ open_file (InfJobStdin *in, GError **error)
 /**
  * inf_job_stdin_open:
  * @in: an input
- * @piece_bytes: the most that one read is to give, up to 4,096; 0 for any amount
  * @error: #INF_ERROR_FAILED when an earlier attempt has read some of what can't be read twice
  *
  * To be called for each attempt; one before it gets no more.
@@ -158,11 +139,11 @@ open_file (InfJobStdin *in, GError **error)
  * Returns: (transfer full): what the attempt is to read; -1 on failure
  */
 int
-inf_job_stdin_open (InfJobStdin *in, gsize piece_bytes, GError **error)
+inf_job_stdin_open (InfJobStdin *in, GError **error)
 {
   int pipe_fds[2];
 
-  if (in->is_file && piece_bytes == 0)
+  if (in->is_file)
     return open_file (in, error);
   if (in->has_moved)
     {
@@ -175,10 +156,6 @@ inf_job_stdin_open (InfJobStdin *in, gsize piece_bytes, GError **error)
   if (!g_unix_open_pipe (pipe_fds, FD_CLOEXEC, error))
     return -1;
   in->to = pipe_fds[1];
-  in->offset = in->begin;
-  in->piece_bytes = piece_bytes > 0 ? piece_bytes : MOST_AT_ONCE_BYTES;
-  if (piece_bytes > 0)
-    fcntl (in->to, F_SETPIPE_SZ, (int)piece_bytes); /* an empty pipe can always shrink */
   wait_for (in, in->fd, G_IO_IN);
   return pipe_fds[0];
 }

@@ -14,7 +14,7 @@ typedef struct _InfJobStdin InfJobStdin;
 InfJobStdin *inf_job_stdin_new (int fd);
 void inf_job_stdin_free (InfJobStdin *in);
 
-int inf_job_stdin_open (InfJobStdin *in, gsize piece_bytes, GError **error);
+int inf_job_stdin_open (InfJobStdin *in, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStdin, inf_job_stdin_free)
 

@@ -339,8 +339,7 @@ inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result, GEr
  * inf_lease_client_terminate_async:
  * @client: a client whose host runs the program
  * @cancellable: (nullable): gives up
- * @callback: when the program was asked to end and has ended there, or the host can't be asked: an
- *   earlier release doesn't know how
+ * @callback: when the program was asked to end and has ended there, or the host is unreachable
  * @user_data: for @callback
  */
 void

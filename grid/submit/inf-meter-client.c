@@ -219,7 +219,7 @@ make_voucher (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_voucher)
 static void
 skip_outage (InfMeterClient *meter, gint64 now_us)
 {
-  if (meter->sequence > 0 && inf_lease_outlasts_outages (meter->lease))
+  if (meter->sequence > 0)
     meter->start_us = MAX (meter->start_us, now_us - (gint64)meter->covers_ms * 1000);
 }
 

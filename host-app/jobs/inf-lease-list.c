@@ -168,7 +168,6 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Page) page = user_data;
   g_autoptr (GVariant) leases = NULL;
 
-  /* what an older infinityd can't tell is no failure of the app */
   if (!inf_dbus_host1_call_list_past_leases_finish (INF_DBUS_HOST1 (source), &leases, result, NULL))
     return;
   if (page->offset == 0)

@@ -4,14 +4,10 @@
 
 #include <glib/gstdio.h>
 
-static const char *const first[] = { "CREATE TABLE words (word TEXT) STRICT;", NULL };
-static const char *const second[] = { "CREATE TABLE words (word TEXT) STRICT;",
-                                      "ALTER TABLE words ADD COLUMN length INTEGER;", NULL };
+static const char first[] = "CREATE TABLE words (word TEXT) STRICT;";
 
-static const InfDbSchema of_first = { .what = "word list", .application_id = 7, .versions = first };
-static const InfDbSchema of_second
-    = { .what = "word list", .application_id = 7, .versions = second };
-static const InfDbSchema of_others = { .what = "map", .application_id = 8, .versions = first };
+static const InfDbSchema of_first = { .what = "word list", .application_id = 7, .sql = first };
+static const InfDbSchema of_others = { .what = "map", .application_id = 8, .sql = first };
 
 typedef struct
 {
@@ -36,23 +32,13 @@ tear_down (Fixture *fixture, gconstpointer unused)
 }
 
 static void
-test_an_older_file_is_brought_up_to_date (Fixture *fixture, gconstpointer unused)
-{
-  g_autoptr (GError) error = NULL;
-
-  inf_db_close (inf_db_open (fixture->path, &of_first, &error));
-  g_assert_no_error (error);
-  g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_second, &error);
-  g_assert_no_error (error);
-  g_assert_true (inf_db_run (db, "INSERT INTO words VALUES ('oak', 3)", &error));
-}
-
-static void
 test_a_newer_file_is_refused (Fixture *fixture, gconstpointer unused)
 {
   g_autoptr (GError) error = NULL;
 
-  inf_db_close (inf_db_open (fixture->path, &of_second, NULL));
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+  g_assert_true (inf_db_run (db, "PRAGMA user_version = 2", NULL));
+  inf_db_close (db);
   g_assert_null (inf_db_open (fixture->path, &of_first, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
 }
@@ -275,64 +261,6 @@ test_nothing_is_saved_after_a_failed_sync (Fixture *fixture, gconstpointer unuse
   g_test_trap_assert_passed ();
 }
 
-/* Earlier releases wrote through SQLite alone, and were killed like others. */
-static void
-leave_file_of_earlier_release (const char *path)
-{
-  g_autofree char *used = g_strconcat (path, "-used", NULL);
-  sqlite3 *db;
-
-  g_assert_cmpint (sqlite3_open_v2 (used, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
-                                    fake_disk.real->zName),
-                   ==, SQLITE_OK);
-  g_assert_cmpint (sqlite3_exec (db,
-                                 "PRAGMA journal_mode = WAL;"
-                                 "CREATE TABLE words (word TEXT) STRICT;"
-                                 "PRAGMA application_id = 7; PRAGMA user_version = 1;"
-                                 "INSERT INTO words VALUES ('oak'), ('elm');"
-                                 "PRAGMA wal_checkpoint; INSERT INTO words VALUES ('ash');",
-                                 NULL, NULL, NULL),
-                   ==, SQLITE_OK);
-  copy_files (used, path);
-  sqlite3_close (db);
-  g_unlink (used);
-}
-
-/* Takes over what an earlier release has left, and is killed after @n_writes.
- * Returns: whether it had more to write */
-static gboolean
-take_over (Fixture *fixture, guint n_writes)
-{
-  g_autofree char *copy = g_strconcat (fixture->path, "-copy", NULL);
-  Reports reports = { 0 };
-
-  leave_file_of_earlier_release (fixture->path);
-  fake_disk.writes_left = n_writes;
-  fake_disk_set (&fake_disk.is_limited, TRUE);
-  g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_second, NULL);
-  g_assert_cmpuint (count_words (db), ==, 3);
-  ask_whether_saved (&reports, 1);
-  while (reports.last == 0 && !fake_disk_is_at_limit ())
-    g_main_context_iteration (NULL, TRUE);
-  gboolean had_more = reports.last == 0;
-  copy_files (fixture->path, copy);
-  fake_disk_set (&fake_disk.is_limited, FALSE);
-  await_reports (&reports, 1);
-  g_assert_cmpuint (count_words_in_copy (copy, &of_second), ==, 3);
-  return had_more;
-}
-
-static void
-test_a_file_of_an_earlier_release_is_taken_over (Fixture *fixture, gconstpointer unused)
-{
-  guint n_writes = 0;
-
-  while (take_over (fixture, n_writes))
-    n_writes++;
-  g_test_message ("%u writes", n_writes);
-  g_assert_cmpuint (n_writes, >, 0);
-}
-
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -340,8 +268,6 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   fake_disk_install ();
-  ADD ("/db/older", test_an_older_file_is_brought_up_to_date);
-  ADD ("/db/earlier-release", test_a_file_of_an_earlier_release_is_taken_over);
   ADD ("/db/newer", test_a_newer_file_is_refused);
   ADD ("/db/another-kind", test_another_kind_of_file_is_refused);
   ADD ("/db/saved", test_what_is_said_to_be_saved_is_there);

@@ -91,11 +91,6 @@ foreach name, deps : system_tests
     depends: system_depends, priority: 1)
 endforeach
 
-# a grid of which a part is updated
-test('grid-releases', find_program('earlier-release.sh'),
-  args: executable('test-inf-releases', 'test-inf-releases.c', dependencies: grid_fixture_dep),
-  suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: system_depends)
-
 # a grid of two releases of Debian
 test('grid-debians',
   executable('test-inf-debians', 'test-inf-debians.c', dependencies: grid_fixture_dep),

@@ -6,8 +6,7 @@
 #include <string.h>
 
 #define MAX_REQUEST_BYTES 1024
-#define REQUEST_TYPE G_VARIANT_TYPE ("(tayay)")
-#define ADDITION_HOLDER 1
+#define REQUEST_TYPE G_VARIANT_TYPE ("(tayayay)")
 
 GBytes *
 inf_chunk_request_encode (const InfChunkRequest *request)
@@ -15,13 +14,12 @@ inf_chunk_request_encode (const InfChunkRequest *request)
   GVariant *id = inf_wire_variant_from_data (&request->object.id, sizeof (InfObjectId));
   GVariant *ticket = inf_wire_variant_from_data (&request->ticket,
                                                  request->is_to_fellow ? sizeof (InfObjectId) : 0);
-  GVariant *body = g_variant_new ("(t@ay@ay)", request->object.size_bytes, id, ticket);
+  GVariant *holder = inf_wire_variant_from_data (&request->holder,
+                                                 request->is_to_fellow ? sizeof (InfPeerId) : 0);
 
-  if (!request->is_to_fellow)
-    return inf_wire_encode (INF_KIND_CHUNK_REQUEST, body);
-  return inf_wire_encode_extended (
-      INF_KIND_CHUNK_REQUEST, body, ADDITION_HOLDER,
-      inf_wire_variant_from_data (&request->holder, sizeof (InfPeerId)));
+  return inf_wire_encode (
+      INF_KIND_CHUNK_REQUEST,
+      g_variant_new ("(t@ay@ay@ay)", request->object.size_bytes, id, ticket, holder));
 }
 
 /**
@@ -37,15 +35,17 @@ inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **
       = inf_wire_decode (bytes, INF_KIND_CHUNK_REQUEST, REQUEST_TYPE, MAX_REQUEST_BYTES, error);
   g_autoptr (GVariant) id = NULL;
   g_autoptr (GVariant) ticket = NULL;
+  g_autoptr (GVariant) holder = NULL;
   InfChunkRequest request = { 0 };
 
   if (!body)
     return FALSE;
-  g_variant_get (body, "(t@ay@ay)", &request.object.size_bytes, &id, &ticket);
+  g_variant_get (body, "(t@ay@ay@ay)", &request.object.size_bytes, &id, &ticket, &holder);
   request.is_to_fellow = g_variant_get_size (ticket) > 0;
   if (!inf_object_is_chunked (request.object.size_bytes)
       || g_variant_get_size (id) != sizeof (InfObjectId)
-      || (request.is_to_fellow && g_variant_get_size (ticket) != sizeof (InfObjectId)))
+      || (request.is_to_fellow && g_variant_get_size (ticket) != sizeof (InfObjectId))
+      || g_variant_get_size (holder) != (request.is_to_fellow ? sizeof (InfPeerId) : 0))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "a request for chunks of what can't have any");
@@ -53,10 +53,10 @@ inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **
     }
   g_variant_store (id, &request.object.id);
   if (request.is_to_fellow)
-    g_variant_store (ticket, &request.ticket);
-  g_autoptr (GBytes) holder = inf_wire_find_addition (bytes, REQUEST_TYPE, ADDITION_HOLDER);
-  if (holder && g_bytes_get_size (holder) == sizeof request.holder)
-    memcpy (&request.holder, g_bytes_get_data (holder, NULL), sizeof request.holder);
+    {
+      g_variant_store (ticket, &request.ticket);
+      g_variant_store (holder, &request.holder);
+    }
   *ret_request = request;
   return TRUE;
 }

@@ -14,7 +14,6 @@ enum
   INF_KIND_WANT = 24,
   INF_KIND_INTRODUCTION = 25,
   INF_KIND_REVOCATIONS_NEWS = 26,
-  INF_KIND_FORMER_GOSSIP_FILE = 27,
   INF_KIND_BUCKETS = 28,
   /* Not gossip's own, only carried as its datagrams are: discovery/registry has them. */
   INF_KIND_SEARCH = 30,

@@ -45,7 +45,6 @@ typedef enum
 
 /**
  * InfSupernode:
- * @INF_SUPERNODE_UNKNOWN: an earlier release, which does not know of supernodes
  * @INF_SUPERNODE_NEVER: its owner does not want it to be one
  * @INF_SUPERNODE_READY: will be one when the grid needs it
  * @INF_SUPERNODE_ELECTED: is one, as the grid needs it
@@ -55,11 +54,10 @@ typedef enum
  */
 typedef enum
 {
-  INF_SUPERNODE_UNKNOWN = 0,
-  INF_SUPERNODE_NEVER = 1,
-  INF_SUPERNODE_READY = 2,
-  INF_SUPERNODE_ELECTED = 3,
-  INF_SUPERNODE_ALWAYS = 4,
+  INF_SUPERNODE_NEVER = 0,
+  INF_SUPERNODE_READY = 1,
+  INF_SUPERNODE_ELECTED = 2,
+  INF_SUPERNODE_ALWAYS = 3,
 } InfSupernode;
 
 #define INF_LOSS_UNKNOWN G_MAXUINT16

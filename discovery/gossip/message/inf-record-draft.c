@@ -98,7 +98,7 @@ extensions_to_variant (const InfRecordDraft *draft)
   inf_protocols_to_bytes (inf_protocols_get_own (), protocols);
   add_extension (&builder, INF_RECORD_EXTENSION_PROTOCOLS, protocols, sizeof protocols);
   add_extension (&builder, INF_RECORD_EXTENSION_VERSION, INF_VERSION, sizeof INF_VERSION - 1);
-  if (draft->supernode != INF_SUPERNODE_UNKNOWN)
+  if (draft->supernode != INF_SUPERNODE_NEVER)
     {
       guint8 supernode = (guint8)draft->supernode;
       add_extension (&builder, INF_RECORD_EXTENSION_SUPERNODE, &supernode, sizeof supernode);

@@ -331,9 +331,7 @@ read_supernode (GVariant *body)
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
-  if (size == 0)
-    return INF_SUPERNODE_UNKNOWN;
-  return *data <= INF_SUPERNODE_ALWAYS ? (InfSupernode)*data : INF_SUPERNODE_NEVER;
+  return size > 0 && *data <= INF_SUPERNODE_ALWAYS ? (InfSupernode)*data : INF_SUPERNODE_NEVER;
 }
 
 static gboolean

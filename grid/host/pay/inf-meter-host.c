@@ -185,7 +185,7 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
     }
   gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : now_us;
   gint64 unpaid_us = ran_until_us - meter->start_us - (gint64)meter->covers_ms * 1000;
-  if (unpaid_us > 0 && inf_lease_outlasts_outages (meter->lease))
+  if (unpaid_us > 0)
     {
       meter->start_us += unpaid_us;
       meter->stood_us += unpaid_us;

@@ -88,7 +88,7 @@ inf_host_offers_free (InfHostOffers *offers)
  * @host: a peer
  * @ret_share: (out): as in #InfSlotOffer
  *
- * Returns: whether @host has made an offer; one with an earlier release never does
+ * Returns: whether @host has made an offer
  */
 gboolean
 inf_host_offers_get_share (InfHostOffers *offers, const InfPeerId *host, guint *ret_share)

@@ -146,23 +146,6 @@ test_small_ones_come_together (Fixture *f, gconstpointer data)
   assert_ends (f, want, 0);
 }
 
-/* Its release knows no better. */
-static void
-test_who_sends_singly_is_asked_singly (Fixture *f, gconstpointer data)
-{
-  const InfObject three[] = { object (1, 10), object (2, 10), object (3, 10) };
-
-  inf_fetch_plan_ask_singly (f->plan, &oak);
-  guint want = inf_fetch_plan_want (f->plan, three, 3, &oak);
-  guint first = assert_asks (f, &oak, 1), second = assert_asks (f, &oak, 1);
-  assert_waits (f);
-  arrive (f, first, 1);
-  guint third = assert_asks (f, &oak, 1);
-  arrive (f, second, 1);
-  arrive (f, third, 1);
-  assert_ends (f, want, 0);
-}
-
 static void
 test_large_ones_come_alone (Fixture *f, gconstpointer data)
 {
@@ -360,7 +343,6 @@ main (int argc, char **argv)
   } cases[] = {
     { "one-object", test_one_object },
     { "small-ones-come-together", test_small_ones_come_together },
-    { "who-sends-singly-is-asked-singly", test_who_sends_singly_is_asked_singly },
     { "large-ones-come-alone", test_large_ones_come_alone },
     { "who-wants-the-same-shares-it", test_who_wants_the_same_shares_it },
     { "what-nobody-wants-is-stopped", test_what_nobody_wants_is_stopped },

@@ -402,37 +402,6 @@ test_many_objects_come_in_few_requests (Fixture *fixture, gconstpointer data)
   assert_fetch_fails (fixture, &lacking, &more[1].id, INF_ERROR_NOT_FOUND);
 }
 
-static gboolean
-everybody_is_early (const InfPeerId *peer_id, gpointer user_data)
-{
-  return TRUE;
-}
-
-/* As between this release and those before it, in both directions. */
-static void
-test_an_early_release_gets_bare_bytes (Fixture *fixture, gconstpointer data)
-{
-  g_autoptr (InfFiles) served = serve (fixture);
-  const InfObject objects[]
-      = { { add_to_sender (fixture, "", 0), 0 }, { add_to_sender (fixture, "apples", 6), 6 } };
-  InfObjectId none = id_of ("none");
-  g_autoptr (GAsyncResult) result = NULL;
-  g_autoptr (GAsyncResult) lacking = NULL;
-  g_autoptr (GError) error = NULL;
-
-  g_object_unref (fixture->files);
-  fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store,
-                                  &(InfFilesOwner){ .is_early = everybody_is_early });
-  inf_files_fetch_async (fixture->files, fixture->sender->endpoint, objects, 2, NULL, NULL, NULL,
-                         on_result, &result);
-  g_assert_true (end (fixture, &result, &error));
-  g_assert_no_error (error);
-  g_assert_true (inf_store_has (fixture->receiver_store, &objects[0].id));
-  g_assert_true (inf_store_has (fixture->receiver_store, &objects[1].id));
-  begin (fixture, &none, 4, NULL, &lacking);
-  assert_fetch_fails (fixture, &lacking, &none, INF_ERROR_NOT_FOUND);
-}
-
 /* A gigabyte that takes no room at the sender takes none here. */
 static void
 test_holes_stay_holes (Fixture *fixture, gconstpointer data)
@@ -543,7 +512,6 @@ main (int argc, char **argv)
       test_what_is_damaged_at_the_sender_is_sent_once },
     { "a-transfer-that-breaks-off-is-told", test_a_transfer_that_breaks_off_is_told },
     { "many-objects-come-in-few-requests", test_many_objects_come_in_few_requests },
-    { "an-early-release-gets-bare-bytes", test_an_early_release_gets_bare_bytes },
     { "holes-stay-holes", test_holes_stay_holes },
     { "two-who-want-one-share-a-transfer", test_two_who_want_one_share_a_transfer },
     { "a-client-gets-nothing-for-a-hash-alone", test_a_client_gets_nothing_for_a_hash_alone },

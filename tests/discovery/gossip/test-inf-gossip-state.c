@@ -46,22 +46,6 @@ test_all_comes_back (void)
 }
 
 static void
-test_file_of_the_version_before_is_read (void)
-{
-  const char *addresses[] = { "192.0.2.1:7848", "nonsense", NULL };
-  g_autoptr (GBytes) bytes = inf_wire_encode (
-      INF_KIND_FORMER_GOSSIP_FILE,
-      g_variant_new ("(ut@a(ttt)^as)", 3u, G_GUINT64_CONSTANT (9),
-                     g_variant_new_array (G_VARIANT_TYPE ("(ttt)"), NULL, 0), addresses));
-  g_auto (InfGossipState) state = { 0 };
-
-  g_assert_true (inf_gossip_state_decode (bytes, &state, NULL));
-  g_assert_cmpuint (state.incarnation, ==, 3);
-  g_assert_cmpuint (state.session, ==, 9);
-  g_assert_cmpuint (state.seeds->len, ==, 1);
-}
-
-static void
 test_other_files_are_refused (void)
 {
   g_autoptr (GBytes) noise = g_bytes_new_static ("something else", 14);
@@ -77,8 +61,6 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/gossip-state/all-comes-back", test_all_comes_back);
-  g_test_add_func ("/gossip-state/file-of-the-version-before-is-read",
-                   test_file_of_the_version_before_is_read);
   g_test_add_func ("/gossip-state/other-files-are-refused", test_other_files_are_refused);
   return g_test_run ();
 }

@@ -259,8 +259,8 @@ await_round_trip (Node *client, Node *server)
 static void
 test_what_is_said_is_saved_first (void)
 {
-  static const char *const versions[] = { "CREATE TABLE debts (amount INTEGER) STRICT;", NULL };
-  static const InfDbSchema schema = { .what = "list of debts", .versions = versions };
+  static const InfDbSchema schema
+      = { .what = "list of debts", .sql = "CREATE TABLE debts (amount INTEGER) STRICT;" };
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_autofree char *dir = g_dir_make_tmp ("infinity-links-XXXXXX", NULL);

@@ -59,8 +59,7 @@ pass (Fixture *f, guint seconds)
           else
             inf_election_forget (f->views[i], &f->members[j]->id);
       for (guint i = 0; i < N_MEMBERS; i++)
-        if (f->members[i]->supernode != INF_SUPERNODE_UNKNOWN)
-          f->members[i]->supernode = inf_election_decide (f->views[i], f->wishes[i], f->now_us);
+        f->members[i]->supernode = inf_election_decide (f->views[i], f->wishes[i], f->now_us);
     }
 }
 
@@ -114,16 +113,6 @@ test_owners_decide (Fixture *f, gconstpointer data)
   assert_roles (f, "-S--SS");
   pass (f, 30);
   assert_roles (f, "----SS");
-}
-
-static void
-test_earlier_releases_are_none (Fixture *f, gconstpointer data)
-{
-  f->members[0]->supernode = f->members[2]->supernode = INF_SUPERNODE_UNKNOWN;
-  pass (f, 5);
-  assert_roles (f, "-S-S--");
-  g_autoptr (GPtrArray) others = inf_election_list (f->views[1], FALSE);
-  g_assert_cmpuint (others->len, ==, 2);
 }
 
 static void
@@ -210,7 +199,6 @@ main (int argc, char **argv)
   ADD ("longest", test_those_there_for_longest);
   ADD ("one-dies", test_one_dies);
   ADD ("owners", test_owners_decide);
-  ADD ("earlier-releases", test_earlier_releases_are_none);
   g_test_add_func ("/election/large-grid", test_a_large_grid_has_more);
   g_test_add_func ("/election/nearest", test_the_nearest_is_chosen);
   g_test_add_func ("/election/failing", test_who_fails_is_chosen_last);

@@ -308,9 +308,7 @@ test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
 static void
 forge (Fixture *fixture)
 {
-  static const char *const versions[] = { "", NULL };
-  static const InfDbSchema schema
-      = { .what = "table", .application_id = 0x496e6654, .versions = versions };
+  static const InfDbSchema schema = { .what = "table", .application_id = 0x496e6654, .sql = "" };
   g_autoptr (GDir) dir = g_dir_open (fixture->dir, 0, NULL);
   g_autoptr (GError) error = NULL;
   const char *name;

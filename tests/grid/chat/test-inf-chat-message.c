@@ -146,21 +146,6 @@ test_a_frame_has_a_largest_size (void)
 }
 
 static void
-test_padding_is_refused (void)
-{
-  static const char zeros[2000];
-  g_autoptr (ChatGrid) grid = chat_grid_new ();
-  g_autoptr (InfChatMessage) message = chat_message (grid, 1, INF_CHAT_SAID, -1, 1, "short");
-  g_autoptr (GVariant) body = inf_wire_reopen (message->bytes, G_VARIANT_TYPE ("(ayay)"));
-  g_autoptr (GBytes) padded = inf_wire_encode_extended (
-      INF_CHAT_KIND_MESSAGE, body, 1, inf_wire_variant_from_data (zeros, sizeof zeros));
-  g_autoptr (GError) error = NULL;
-
-  g_assert_null (inf_chat_message_parse (padded, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
-}
-
-static void
 test_an_empty_command_is_refused (void)
 {
   guint8 job_id[INF_JOB_ID_SIZE_BYTES] = { 0 };
@@ -181,7 +166,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-message/largest-text", test_a_text_has_a_largest_size);
   g_test_add_func ("/chat-frame/cut-anywhere", test_frames_are_cut_wherever_the_stream_was);
   g_test_add_func ("/chat-frame/largest", test_a_frame_has_a_largest_size);
-  g_test_add_func ("/chat-message/padding", test_padding_is_refused);
   g_test_add_func ("/chat-message/empty-command", test_an_empty_command_is_refused);
   return g_test_run ();
 }

@@ -146,12 +146,6 @@ test_all_kinds_of_files_are_collected (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (find_output (fixture, "logs/empty")->kind, ==, INF_LISTED_DIRECTORY);
   g_assert_cmpstr (find_output (fixture, "logs/latest")->target, ==, "../post.sh");
   g_assert_cmpstr (find_output (fixture, "logs/absolute")->target, ==, "../.hidden");
-
-  /* the reply has no words for them: it names a list in the store */
-  InfObjectId id;
-  g_assert_true (inf_job_object_is_known (&fixture->outputs.list));
-  memcpy (id.bytes, fixture->outputs.list.sha256, sizeof id.bytes);
-  g_assert_true (inf_store_has (fixture->store, &id));
 }
 
 static void

@@ -348,24 +348,6 @@ test_keeps_the_cause (Fixture *f, gconstpointer data)
   g_assert_cmpstr (text, ==, "{'code': <'cancelled'>, 'host': <''>, 'detail': <''>}");
 }
 
-/* A store of version 1 knew no causes. */
-static void
-test_takes_an_older_store_over (Fixture *f, gconstpointer data)
-{
-  g_autoptr (GError) error = NULL;
-
-  put_new (f, 1, "a", TRUE);
-  run_sql (f, "ALTER TABLE jobs DROP COLUMN cause; ALTER TABLE jobs DROP COLUMN unkept;"
-              "ALTER TABLE jobs DROP COLUMN copied_to; ALTER TABLE jobs DROP COLUMN notice;"
-              "DROP TABLE parts; PRAGMA user_version = 1");
-  open_store (f);
-  g_autoptr (InfJob) job = inf_job_store_get (f->store, "a", &error);
-  g_assert_no_error (error);
-  g_assert_null (inf_job_get_cause (job));
-  put_new (f, 2, "b", TRUE);
-  assert_listed (f, INF_JOB_FILTER_ALL, 0, 9, 2, "b a ");
-}
-
 static void
 test_one_damaged_row_hides_no_other (Fixture *f, gconstpointer data)
 {
@@ -397,7 +379,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("/job-store/keeps-a-job", test_keeps_a_job_over_a_restart);
   ADD ("/job-store/keeps-the-cause", test_keeps_the_cause);
-  ADD ("/job-store/takes-an-older-store-over", test_takes_an_older_store_over);
   ADD ("/job-store/finds-by-beginning", test_finds_by_beginning);
   ADD ("/job-store/lists", test_lists_newest_first_and_by_filter);
   ADD ("/job-store/lists-a-part", test_lists_a_part);

@@ -50,47 +50,6 @@ test_notes_when_each_step_began_and_ended (void)
                    inf_job_get_step (f.job, INF_JOB_SETTLING)->ended_unix_us);
 }
 
-/* A record as releases wrote it that did not know KEEPING */
-static GVariant *
-make_former_record (InfJob *job)
-{
-  g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (job));
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE (INF_JOB_TYPE));
-  for (gsize i = 0; i < g_variant_n_children (record); i++)
-    {
-      g_autoptr (GVariant) child = g_variant_get_child_value (record, i);
-      if (g_variant_is_of_type (child, G_VARIANT_TYPE ("a(xx)")))
-        {
-          g_variant_builder_open (&builder, G_VARIANT_TYPE ("a(xx)"));
-          for (gsize step = 0; step < INF_JOB_KEEPING; step++)
-            g_variant_builder_add_value (&builder, g_variant_get_child_value (child, step));
-          g_variant_builder_close (&builder);
-        }
-      else if (g_variant_is_of_type (child, G_VARIANT_TYPE_BYTE))
-        g_variant_builder_add (&builder, "y", (guint8)(g_variant_get_byte (child) - 1));
-      else
-        g_variant_builder_add_value (&builder, child);
-    }
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
-}
-
-static void
-test_reads_a_former_record (void)
-{
-  g_auto (JobFixture) f;
-  g_autoptr (GError) error = NULL;
-
-  job_fixture_init (&f, 2, 0, FALSE);
-  job_fixture_advance (&f, INF_JOB_DONE);
-  g_autoptr (GVariant) record = make_former_record (f.job);
-  g_autoptr (InfJob) job = inf_job_from_variant (record, inf_job_get_spec (f.job), &error);
-  g_assert_no_error (error);
-  g_assert_cmpint (inf_job_get_state (job), ==, INF_JOB_DONE);
-  g_assert_cmpint (inf_job_get_step (job, INF_JOB_SETTLING)->ended_unix_us, >, 0);
-}
-
 static void
 test_counts_what_is_spent (void)
 {
@@ -406,7 +365,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/job/runs-to-its-end", test_runs_to_its_end);
   g_test_add_func ("/job/step-times", test_notes_when_each_step_began_and_ended);
-  g_test_add_func ("/job/former-record", test_reads_a_former_record);
   g_test_add_func ("/job/counts-spent", test_counts_what_is_spent);
   g_test_add_func ("/job/price-and-worst-case", test_tells_price_and_worst_case);
   g_test_add_func ("/job/progress-and-summary", test_tells_progress_and_summary);

@@ -27,6 +27,7 @@ fill_prepare (InfLeasePrepare *prepare)
   prepare->program.size_bytes = 12345;
   memset (input->object.sha256, 10, sizeof input->object.sha256);
   input->object.size_bytes = 1;
+  prepare->shares_folder = TRUE;
   prepare->memory_bytes = 1 << 20;
   prepare->time_limit_us = 60 * G_USEC_PER_SEC;
 }
@@ -51,9 +52,10 @@ test_prepare_round_trip (void)
   inf_peer_id_of_key (&third->public_key, &id);
   g_assert_true (inf_peer_id_equal (&id, &third->peer_id));
   g_assert_cmpstrv (third->addresses, addresses);
+  g_assert_cmpuint (got.files->files->len, ==, 1);
+  g_assert_true (got.shares_folder);
 }
 
-/* A folder has no place in the message, which names a list then. */
 static void
 test_prepare_names_a_list (void)
 {
@@ -62,9 +64,6 @@ test_prepare_names_a_list (void)
   g_autoptr (GError) error = NULL;
 
   fill_prepare (&sent);
-  g_assert_false (inf_lease_prepare_needs_list (sent.files));
-  inf_file_list_add (sent.files, "0", INF_LISTED_DIRECTORY);
-  g_assert_true (inf_lease_prepare_needs_list (sent.files));
   memset (sent.list.sha256, 7, sizeof sent.list.sha256);
   sent.list.size_bytes = 1234;
   sent.list_content_bytes = 99;
@@ -322,11 +321,10 @@ test_outputs_are_signed_by_their_host (void)
   memset (sent.lease_id, 3, sizeof sent.lease_id);
   add_output (&sent, "sum.txt");
   add_output (&sent, "a/b.txt");
-  g_assert_false (inf_lease_outputs_need_list (&sent));
   got = send_outputs (&sent);
   g_assert_cmpmem (got.lease_id, 16, sent.lease_id, 16);
   g_assert_cmpuint (got.files->files->len, ==, 2);
-  g_assert_cmpstr (((InfListedFile *)got.files->files->pdata[1])->path, ==, "a/b.txt");
+  g_assert_cmpstr (((InfListedFile *)got.files->files->pdata[0])->path, ==, "a/b.txt");
   g_assert_cmpuint (got.files->n_missing, ==, 0);
 
   g_autoptr (GBytes) bytes = inf_lease_outputs_encode (&sent, host);
@@ -335,47 +333,28 @@ test_outputs_are_signed_by_their_host (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
-/* Earlier releases get what they know; this one is told where the whole list is. */
 static void
-test_outputs_without_words_are_on_a_list (void)
+test_outputs_too_many_for_a_message_need_a_list (void)
 {
   g_auto (InfLeaseOutputs) sent;
+  g_auto (InfLeaseOutputs) largest;
   g_auto (InfLeaseOutputs) got;
-  g_auto (InfLeaseOutputs) from_earlier;
 
   inf_lease_outputs_init (&sent);
-  add_output (&sent, "sum.txt");
-  add_output (&sent, ".hidden");
-  g_assert_true (inf_lease_outputs_need_list (&sent));
-  from_earlier = send_outputs (&sent);
-  g_assert_cmpuint (from_earlier.files->files->len, ==, 1);
-  g_assert_cmpuint (from_earlier.files->n_missing, ==, 1);
+  for (guint i = 0; inf_file_list_fits_message (sent.files); i++)
+    {
+      g_autofree char *path = g_strdup_printf ("%u", i);
+      add_output (&sent, path);
+    }
+  g_ptr_array_set_size (sent.files->files, (int)sent.files->files->len - 1);
+  largest = send_outputs (&sent);
+  g_assert_cmpuint (largest.files->files->len, ==, sent.files->files->len);
 
   memset (sent.list.sha256, 7, sizeof sent.list.sha256);
   sent.list.size_bytes = 1234;
   got = send_outputs (&sent);
   g_assert_cmpmem (&got.list, sizeof got.list, &sent.list, sizeof sent.list);
-  g_assert_cmpuint (got.files->n_missing, ==, 0);
-}
-
-static void
-test_outputs_too_many_for_a_message_need_a_list (void)
-{
-  g_auto (InfLeaseOutputs) sent;
-  g_auto (InfLeaseOutputs) got;
-
-  inf_lease_outputs_init (&sent);
-  for (guint i = 0; i <= 65536; i++)
-    {
-      /* The longest names there are: all of them together are more than a reply may hold. */
-      g_autofree char *name = g_strnfill (180, 'x');
-      g_autofree char *path
-          = g_strdup_printf ("%s/%s/%s/%s/%s/%u", name, name, name, name, name, i);
-      add_output (&sent, path);
-    }
-  g_assert_true (inf_lease_outputs_need_list (&sent));
-  got = send_outputs (&sent);
-  g_assert_cmpuint (got.files->files->len, >, 1000);
+  g_assert_cmpuint (got.files->files->len, ==, 0);
 }
 
 static void
@@ -429,7 +408,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/stopped", test_a_stopped_lease_says_why);
   g_test_add_func ("/job-messages/id-size", test_refuses_ids_of_another_size);
   g_test_add_func ("/job-messages/outputs", test_outputs_are_signed_by_their_host);
-  g_test_add_func ("/job-messages/outputs/list", test_outputs_without_words_are_on_a_list);
   g_test_add_func ("/job-messages/outputs/many", test_outputs_too_many_for_a_message_need_a_list);
   g_test_add_func ("/job-messages/channels", test_channel_headers_round_trip);
   g_test_add_func ("/job-messages/channels/ends", test_channel_headers_refuse_impossible_ends);

@@ -55,7 +55,6 @@ test_request_out_of_range_is_invalid (void)
     { .slots = 1, .duration_us = G_MAXINT64 },
     { .slots = 1, .duration_us = 1, .program = (char *)"two words" },
     { .slots = 1, .duration_us = 1, .arch = (char *)"\n" },
-    { .slots = 1, .duration_us = 1, .internet = (char *)"" },
     { .slots = 1, .duration_us = 1, .internet = (char *)"http://example.org" },
   };
 

@@ -14,7 +14,7 @@ static int
 open_or_fail (InfJobStdin *in)
 {
   g_autoptr (GError) error = NULL;
-  int fd = inf_job_stdin_open (in, 0, &error);
+  int fd = inf_job_stdin_open (in, &error);
 
   g_assert_no_error (error);
   return fd;
@@ -58,28 +58,6 @@ assert_reads (int fd, const char *text)
   g_autoptr (GBytes) got = read_all (fd);
 
   g_assert_cmpmem (g_bytes_get_data (got, NULL), g_bytes_get_size (got), text, strlen (text));
-}
-
-static void
-test_a_late_reader_gets_pieces (void)
-{
-  g_autofree char *path = NULL;
-  int fd = g_file_open_tmp ("inf-stdin-XXXXXX", &path, NULL);
-  g_autoptr (InfJobStdin) in = inf_job_stdin_new (fd);
-  char all[20000] = { 0 };
-
-  unlink (path);
-  g_assert_cmpint (write (fd, all, sizeof all), ==, sizeof all);
-  for (guint attempt = 0; attempt < 2; attempt++)
-    {
-      int pieces = inf_job_stdin_open (in, 4096, NULL);
-
-      while (g_main_context_iteration (NULL, FALSE))
-        ;
-      g_assert_cmpint (read (pieces, all, sizeof all), ==, 4096);
-      g_autoptr (GBytes) rest = read_all (pieces);
-      g_assert_cmpuint (g_bytes_get_size (rest), ==, sizeof all - 4096);
-    }
 }
 
 static void
@@ -147,7 +125,7 @@ test_pipe_is_read_once (void)
   g_assert_cmpint (write (fds[1], "once", 4), ==, 4);
   close (fds[1]);
   assert_reads (second, "once");
-  g_assert_cmpint (inf_job_stdin_open (in, 0, &error), ==, -1);
+  g_assert_cmpint (inf_job_stdin_open (in, &error), ==, -1);
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
 }
 
@@ -175,6 +153,5 @@ main (int argc, char **argv)
   g_test_add_func ("/job-stdin/pipe", test_pipe_arrives_whole);
   g_test_add_func ("/job-stdin/pipe-once", test_pipe_is_read_once);
   g_test_add_func ("/job-stdin/reader-leaves", test_reader_that_leaves);
-  g_test_add_func ("/job-stdin/pieces", test_a_late_reader_gets_pieces);
   return g_test_run ();
 }

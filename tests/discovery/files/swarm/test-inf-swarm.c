@@ -388,7 +388,7 @@ test_what_is_sent_whole_moves_afterwards (void)
 
   inf_store_pin (origin->store, &object.id);
   g_array_append_val (ids, object.id);
-  inf_upload_unref (inf_upload_start (origin->store, origin->traffic, ids, TRUE, FALSE, &fd, NULL));
+  inf_upload_unref (inf_upload_start (origin->store, origin->traffic, ids, FALSE, &fd, NULL));
   g_assert_cmpint (read (fd, &first, 1), ==, 1);
   g_assert_false (move_out (origin, 0));
   close (fd);

@@ -183,7 +183,7 @@ test_what_is_not_said_is_unknown (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (info->observed_address, ==, "");
   g_assert_false (inf_coordinate_is_known (&info->coordinate));
   g_assert_false (info->is_reclaimed);
-  g_assert_cmpint (info->supernode, ==, INF_SUPERNODE_UNKNOWN);
+  g_assert_cmpint (info->supernode, ==, INF_SUPERNODE_NEVER);
 }
 
 static void
