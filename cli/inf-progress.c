@@ -22,6 +22,7 @@ struct _InfProgress
   gboolean is_drawn;
   GVariant *job;
   char *last_line;
+  char *last_reason; /* of that line */
   gint64 held_up_us; /* when that line was printed, if it says what holds the job up; else 0 */
 };
 
@@ -47,6 +48,7 @@ inf_progress_free (InfProgress *progress)
   inf_progress_hide (progress);
   g_clear_pointer (&progress->job, g_variant_unref);
   g_free (progress->last_line);
+  g_free (progress->last_reason);
   g_free (progress);
 }
 
@@ -131,18 +133,16 @@ inf_progress_render_bar (GVariant *job, gsize width)
   return inf_text_fit (safe, MAX (width, 1));
 }
 
-/**
- * inf_progress_render_line:
- * @job: a job, as org.infinitygrid.Jobs1 describes it
- *
- * Returns: (transfer full): one line about it that stays the same until a reader of a log would
- *   want another
- */
-char *
-inf_progress_render_line (GVariant *job)
+static const char *
+lookup_reason (GVariant *job)
+{
+  return lookup_text (job, is_held_up (job) ? "progress-text" : "reason");
+}
+
+static char *
+render_line (GVariant *job, const char *reason)
 {
   GString *line = g_string_new (lookup_text (job, "state"));
-  const char *reason = lookup_text (job, is_held_up (job) ? "progress-text" : "reason");
   double fraction = lookup_fraction (job);
   guint32 attempt = 1;
 
@@ -154,6 +154,19 @@ inf_progress_render_line (GVariant *job)
   if (*reason)
     g_string_append_printf (line, ": %s", reason);
   return g_string_free (line, FALSE);
+}
+
+/**
+ * inf_progress_render_line:
+ * @job: a job, as org.infinitygrid.Jobs1 describes it
+ *
+ * Returns: (transfer full): one line about it that stays the same until a reader of a log would
+ *   want another
+ */
+char *
+inf_progress_render_line (GVariant *job)
+{
+  return render_line (job, lookup_reason (job));
 }
 
 static void
@@ -183,9 +196,12 @@ print_line (InfProgress *progress)
     return;
   progress->held_up_us = held_up_us;
   /* why a job has failed stays the same through all its last steps */
-  const char *why = strstr (line, ": ");
-  gboolean is_told = why && progress->last_line && g_str_has_suffix (progress->last_line, why);
-  inf_terminal_message ("%.*s", (int)(is_told ? (gsize)(why - line) : strlen (line)), line);
+  const char *reason = lookup_reason (progress->job);
+  g_autofree char *shown
+      = render_line (progress->job, g_strcmp0 (reason, progress->last_reason) == 0 ? "" : reason);
+  inf_terminal_message ("%s", shown);
+  g_free (progress->last_reason);
+  progress->last_reason = g_strdup (reason);
   g_free (progress->last_line);
   progress->last_line = g_steal_pointer (&line);
 }

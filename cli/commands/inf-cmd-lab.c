@@ -351,8 +351,8 @@ print_help (void)
     {
       g_autofree char *usage
           = g_strconcat (subcommands[i].verb, " ", subcommands[i].arguments, NULL);
-      /* "…" takes three bytes and one column */
-      int pad = 28 + (strstr (usage, "…") ? 2 : 0);
+      /* printf pads by bytes, not by characters */
+      int pad = 28 + (int)strlen (usage) - (int)g_utf8_strlen (usage, -1);
       g_print ("  %-*s%s\n", pad, usage, subcommands[i].summary);
     }
   g_print ("\n`infinity lab SUBCOMMAND --help` says more.\n");

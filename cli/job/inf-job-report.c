@@ -204,8 +204,10 @@ append_result (GString *text, GVariant *job)
   g_autofree char *notice = inf_text_make_safe (lookup_text (job, "notice"));
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
   g_autofree char *unkept = inf_text_make_safe (lookup_text (job, "unkept"));
+  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
+  gboolean is_the_reason = cause && g_str_equal (lookup_text (cause, "code"), "keeping-failed");
 
-  if (*unkept && !strstr (text->str, unkept))
+  if (*unkept && !is_the_reason)
     g_string_append_printf (text, "\nBesides, %s", unkept);
   if (*unkept)
     g_string_append_printf (text,

@@ -18,14 +18,12 @@
  * One message is under way at a time, so a change of ways keeps their order. It is sent again after
  * such a change, and the other node knows it by its number. */
 
-#define METHOD_TELL "chat.tell" /* a signed message to this member → empty */
+#define METHOD_TELL "chat.tell" /* a signed message → a frame, as make_reply() gives */
 #define LINK_TIMEOUT_MS 10000
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
-/* A message that is refused with these words is sent again, for longer than the largest has to
- * wait. */
-#define TOO_FAST "you are too fast; wait a moment"
+/* A rate-limited message is retried for longer than the largest one has to wait. */
 #define AGAIN_MS 200
 #define MAX_TRIES 50
 
@@ -85,11 +83,6 @@ static void
 return_first (Conversation *self, InfChatWay way, const GError *error)
 {
   g_clear_handle_id (&self->answer_timer, g_source_remove);
-  if (error && g_str_has_suffix (error->message, TOO_FAST) && ++self->n_tries < MAX_TRIES)
-    {
-      self->again_timer = g_timeout_add_once (AGAIN_MS, send_again, self);
-      return;
-    }
   g_autoptr (GTask) task = g_queue_pop_head (&self->waiting);
   self->n_tries = 0;
   send_first (self);
@@ -171,22 +164,38 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
 
 /* By MPI */
 
-static gboolean take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes,
-                              GError **error);
+static GBytes *make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes);
+
+/* Returns: whether the frame is a reply to the first waiting message */
+static gboolean
+take_reply (Conversation *self, InfChatWay way, InfChatFrame kind, GVariant *body)
+{
+  g_autoptr (GError) error = NULL;
+  const char *why = "too many messages; wait a moment";
+
+  if (kind == INF_CHAT_RATE_LIMITED && ++self->n_tries < MAX_TRIES)
+    {
+      g_clear_handle_id (&self->answer_timer, g_source_remove);
+      self->again_timer = g_timeout_add_once (AGAIN_MS, send_again, self);
+      return TRUE;
+    }
+  if (kind == INF_CHAT_REFUSED)
+    g_variant_get_child (body, 1, "&s", &why);
+  if (kind == INF_CHAT_REFUSED || kind == INF_CHAT_RATE_LIMITED)
+    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, why);
+  else if (kind != INF_CHAT_REACHED)
+    return FALSE;
+  return_first (self, way, error);
+  return TRUE;
+}
 
 static void
 answer_on_wire (Conversation *self, GVariant *body)
 {
   g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) answer = NULL;
+  g_autoptr (GBytes) answer = make_reply (self->direct, &self->peer, bytes);
 
-  if (take_message (self->direct, &self->peer, bytes, &error))
-    answer = inf_chat_frame_encode (INF_CHAT_REACHED, g_variant_new ("(t)", (guint64)0));
-  else
-    answer = inf_chat_frame_encode (INF_CHAT_REFUSED,
-                                    g_variant_new ("(ts)", (guint64)0, error->message));
   if (self->wire) /* the last listener may have left over it */
     inf_chat_wire_send (self->wire, answer);
 }
@@ -200,17 +209,7 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
 
   if (kind == INF_CHAT_SAY)
     answer_on_wire (self, body);
-  else if (kind == INF_CHAT_REACHED && self->answer_timer)
-    return_first (self, INF_CHAT_BY_MPI, NULL);
-  else if (kind == INF_CHAT_REFUSED && self->answer_timer)
-    {
-      const char *why;
-
-      g_variant_get_child (body, 1, "&s", &why);
-      g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, why);
-      return_first (self, INF_CHAT_BY_MPI, error);
-    }
-  else
+  else if (!body || !self->answer_timer || !take_reply (self, INF_CHAT_BY_MPI, kind, body))
     fall_back_to_link (self);
 }
 
@@ -276,31 +275,29 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
 
 /* Receiving */
 
-static gboolean
+/* Returns: %INF_CHAT_REACHED, %INF_CHAT_RATE_LIMITED, or %INF_CHAT_REFUSED with @error set */
+static InfChatFrame
 take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GError **error)
 {
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, error);
   gboolean is_taken = FALSE;
 
   if (!message)
-    return FALSE;
+    return INF_CHAT_REFUSED;
   if (message->verb != INF_CHAT_TOLD || !inf_peer_id_equal (&message->author_id, peer)
       || !inf_peer_id_equal (&message->subject, own_id (direct)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
-      return FALSE;
+      return INF_CHAT_REFUSED;
     }
   Conversation *self = use_conversation (direct, peer);
   for (guint i = 0; i < MIN (self->n_taken, MAX_WAITING); i++)
     if (self->taken[i] == message->number)
-      return TRUE;
+      return INF_CHAT_REACHED;
   if (!inf_chat_pace_take (&self->pace, strlen (message->text), g_get_real_time ()))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, TOO_FAST);
-      return FALSE;
-    }
+    return INF_CHAT_RATE_LIMITED;
   if (!inf_chat_message_verify (message, error))
-    return FALSE;
+    return INF_CHAT_REFUSED;
   for (guint i = 0; i < direct->listeners->len; i++)
     {
       const Listener listener = g_array_index (direct->listeners, Listener, i);
@@ -309,23 +306,33 @@ take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GErro
   if (!is_taken)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "they are in no room with you");
-      return FALSE;
+      return INF_CHAT_REFUSED;
     }
   self->taken[self->n_taken++ % MAX_WAITING] = message->number;
   note_turn (self, &self->has_heard);
-  return TRUE;
+  return INF_CHAT_REACHED;
+}
+
+/* Returns: (transfer full): the frame that replies to a direct message, by MPI or by link */
+static GBytes *
+make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
+{
+  g_autoptr (GError) error = NULL;
+  InfChatFrame kind = take_message (direct, peer, bytes, &error);
+
+  if (kind == INF_CHAT_REFUSED)
+    return inf_chat_frame_encode (kind, g_variant_new ("(ts)", (guint64)0, error->message));
+  return inf_chat_frame_encode (kind, kind == INF_CHAT_REACHED ? g_variant_new ("(t)", (guint64)0)
+                                                               : g_variant_new ("()"));
 }
 
 static void
 on_told (InfLinkCall *call, gpointer user_data)
 {
-  const InfPeerId *peer = inf_link_call_get_peer_id (call);
-  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply
+      = make_reply (user_data, inf_link_call_get_peer_id (call), inf_link_call_get_request (call));
 
-  if (take_message (user_data, peer, inf_link_call_get_request (call), &error))
-    inf_link_call_return (call, NULL);
-  else
-    inf_link_call_return_error (call, error);
+  inf_link_call_return (call, reply);
 }
 
 /* Sending */
@@ -336,13 +343,18 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
   Conversation *self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  InfChatFrame kind = INF_CHAT_GOODBYE;
+  g_autoptr (GVariant) body = reply ? inf_chat_frame_decode (reply, &kind, NULL) : NULL;
 
-  if (self->direct && reply)
+  if (self->direct && body && kind == INF_CHAT_REACHED)
     note_turn (self, &self->has_spoken);
-  if (self->direct && (reply || inf_error_is_refused (error)))
-    return_first (self, INF_CHAT_BY_LINK, error);
-  else
-    fail_waiting (self, error); /* the others would wait as long, one after the other */
+  if (!self->direct || !body || !take_reply (self, INF_CHAT_BY_LINK, kind, body))
+    {
+      if (!error)
+        error = g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
+                                     "invalid reply to a direct message");
+      fail_waiting (self, error); /* the others would wait as long, one after the other */
+    }
   g_rc_box_release (self);
 }
 

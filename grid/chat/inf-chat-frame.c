@@ -17,10 +17,10 @@ static const GVariantType *
 type_of (guint8 kind)
 {
   static const char *const types[] = {
-    "(ayay)", "(b)", "(txayay)", "(ayyxb)", "(ay)", "(t)", "(ts)", "(ss)", "(ayay)", "(ay)",
+    "(ayay)", "(b)", "(txayay)", "(ayyxb)", "(ay)", "(t)", "(ts)", "(ss)", "(ayay)", "(ay)", "()",
   };
 
-  if (kind < INF_CHAT_CHALLENGE || kind > INF_CHAT_SAY)
+  if (kind < INF_CHAT_CHALLENGE || kind > INF_CHAT_RATE_LIMITED)
     return NULL;
   return G_VARIANT_TYPE (types[kind - INF_CHAT_CHALLENGE]);
 }

@@ -31,6 +31,7 @@ G_BEGIN_DECLS
  * it leaves, and isn't lost
  * @INF_CHAT_ENTER: (ayay) certificate, signed answer to the challenge
  * @INF_CHAT_SAY: (ay) a signed message
+ * @INF_CHAT_RATE_LIMITED: () a direct message came too early and should be sent again
  *
  * What a room and its guests say to each other, with the type of each body.
  */
@@ -46,6 +47,7 @@ typedef enum
   INF_CHAT_GOODBYE,
   INF_CHAT_ENTER,
   INF_CHAT_SAY,
+  INF_CHAT_RATE_LIMITED,
 } InfChatFrame;
 
 GBytes *inf_chat_frame_encode (InfChatFrame frame, GVariant *body);

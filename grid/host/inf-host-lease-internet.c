@@ -45,12 +45,12 @@ update_members (gpointer user_data)
 /* A lease's log ends with it, and its job can print anything there. The node's own is for the owner
  * who is asked later what this machine did. */
 static void
-on_asked (const char *line, gpointer user_data)
+on_asked (const char *line, gboolean is_failure, gpointer user_data)
 {
   InfHostLease *self = user_data;
   g_autofree char *text = g_strconcat (line, "\n", NULL);
-  /* Refusals, which have a reason, cost a job nothing: they must not crowd out the others. */
-  guint *n_lines = strstr (line, ": ") ? &self->n_refused : &self->n_asked;
+  /* Refusals cost a job nothing: they must not crowd out the others. */
+  guint *n_lines = is_failure ? &self->n_refused : &self->n_asked;
 
   if (self->log)
     inf_lease_log_append (self->log, text, strlen (text));

@@ -96,6 +96,7 @@ typedef struct
 {
   InfProxy *proxy;
   char *line;
+  gboolean is_failure;
 } LogLine;
 
 static void
@@ -114,7 +115,7 @@ on_log_line (gpointer data)
   const LogLine *line = data;
 
   if (line->proxy->log)
-    line->proxy->log (line->line, line->proxy->user_data);
+    line->proxy->log (line->line, line->is_failure, line->proxy->user_data);
   return G_SOURCE_REMOVE;
 }
 
@@ -134,7 +135,7 @@ tell_owner (InfProxy *self, const InfProxyRequest *request, const GError *error)
   if (!is_new)
     return;
   LogLine *data = g_new (LogLine, 1);
-  *data = (LogLine){ proxy_ref (self), g_steal_pointer (&line) };
+  *data = (LogLine){ proxy_ref (self), g_steal_pointer (&line), error != NULL };
   g_idle_add_full (G_PRIORITY_DEFAULT, on_log_line, data, log_line_free);
 }
 

@@ -10,10 +10,11 @@ G_BEGIN_DECLS
 /**
  * InfProxyLogFunc:
  * @line: what is worth a line in the owner's log, without its end
+ * @is_failure: whether the request was refused or failed
  *
  * Called in the main context.
  */
-typedef void (*InfProxyLogFunc) (const char *line, gpointer user_data);
+typedef void (*InfProxyLogFunc) (const char *line, gboolean is_failure, gpointer user_data);
 
 /**
  * InfProxy:

@@ -88,10 +88,11 @@ serve (gpointer data)
 }
 
 static void
-on_line (const char *line, gpointer user_data)
+on_line (const char *line, gboolean is_failure, gpointer user_data)
 {
   Fixture *fixture = user_data;
 
+  g_assert_cmpint (is_failure, ==, strstr (line, ": ") != NULL);
   g_string_append_printf (fixture->log, "%s\n", line);
 }
 
