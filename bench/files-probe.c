@@ -20,10 +20,10 @@ authorize (const InfPublicKey *key, GBytes *certificate, gpointer user_data, GEr
 }
 
 static void
-check (gboolean is_good, const GError *error)
+check (gboolean is_good, GError **error)
 {
   if (!is_good)
-    g_error ("%s", error ? error->message : "a wrong command line");
+    g_error ("%s", error && *error ? (*error)->message : "a wrong command line");
 }
 
 /* Returns: a field of what the kernel says of this process, in MiB */
@@ -66,11 +66,12 @@ add_folder (InfStore *store, const char *folder, const char *list)
     {
       g_autofree char *path = g_build_filename (folder, name, NULL);
       InfObject object;
-      check (inf_store_add_file (store, path, NULL, &object.id, &object.size_bytes, &error), error);
+      check (inf_store_add_file (store, path, NULL, &object.id, &object.size_bytes, &error),
+             &error);
       g_autofree char *hex = inf_sha256_to_hex (object.id.bytes);
       g_string_append_printf (lines, "%s %" G_GUINT64_FORMAT "\n", hex, object.size_bytes);
     }
-  check (g_file_set_contents (list, lines->str, -1, &error), error);
+  check (g_file_set_contents (list, lines->str, -1, &error), &error);
 }
 
 static GArray *
@@ -80,7 +81,7 @@ read_list (const char *list)
   g_autofree char *text = NULL;
   g_autoptr (GError) error = NULL;
 
-  check (g_file_get_contents (list, &text, NULL, &error), error);
+  check (g_file_get_contents (list, &text, NULL, &error), &error);
   g_auto (GStrv) lines = g_strsplit (g_strchomp (text), "\n", -1);
   for (guint i = 0; lines[i]; i++)
     {
@@ -98,7 +99,7 @@ serve (InfLinks *links, const InfPeerId *own_id, GMainLoop *loop)
   g_autofree char *id = inf_peer_id_to_text (own_id);
   g_autoptr (GError) error = NULL;
 
-  check (inf_links_listen (links, 0, &error), error);
+  check (inf_links_listen (links, 0, &error), &error);
   printf ("%s %u\n", id, inf_links_get_port (links));
   fflush (stdout);
   g_main_loop_run (loop);
@@ -109,7 +110,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer loop)
 {
   g_autoptr (GError) error = NULL;
 
-  check (inf_files_fetch_finish (INF_FILES (source), result, &error), error);
+  check (inf_files_fetch_finish (INF_FILES (source), result, &error), &error);
   g_main_loop_quit (loop);
 }
 
@@ -145,7 +146,7 @@ main (int argc, char **argv)
 
   check (is_server || (argc == 6 && strcmp (argv[1], "fetch") == 0), NULL);
   g_autoptr (InfStore) store = inf_store_new (argv[is_server ? 3 : 5], &error);
-  check (store != NULL, error);
+  check (store != NULL, &error);
   g_autoptr (InfFiles) files = inf_files_new (links, store, NULL);
   inf_links_set_authorize (links, authorize, NULL, NULL);
   if (is_server)

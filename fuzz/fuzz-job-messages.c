@@ -35,6 +35,7 @@ static void
 try_control (GBytes *bytes)
 {
   InfLeasePayload payload;
+  InfLeaseChecked checked;
   InfLeasePaid paid;
   InfLeaseMoved moved;
   InfLeaseStop stop;
@@ -46,6 +47,8 @@ try_control (GBytes *bytes)
 
   if (inf_lease_payload_decode (&payload, bytes, INF_KIND_LEASE_PAY, NULL))
     inf_lease_payload_clear (&payload);
+  if (inf_lease_checked_decode (&checked, bytes, NULL))
+    inf_lease_checked_clear (&checked);
   if (inf_lease_stop_decode (&stop, bytes, NULL))
     inf_lease_stop_clear (&stop);
   if (inf_lease_stopped_decode (&stopped, bytes, NULL))

@@ -367,9 +367,8 @@ static gpointer
 start_host (gpointer owner, GError **error)
 {
   InfSession *self = owner;
-  InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
 
-  return inf_lender_new (inf_session_get_context (self), inf_certificate_get_name (certificate));
+  return inf_lender_new (inf_session_get_context (self));
 }
 
 static void

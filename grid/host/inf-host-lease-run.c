@@ -26,7 +26,8 @@ typedef struct
   InfHostLease *lease;
   InfLinkCall *call;
   guint pending;
-  GError *error; /* the first */
+  InfLeaseChecked reply;
+  GError *error; /* the first failure of this host itself */
 } Check;
 
 static void
@@ -39,7 +40,11 @@ check_answered (Check *check, GError *error)
   if (check->error)
     inf_link_call_return_error (check->call, check->error);
   else
-    inf_link_call_return (check->call, NULL);
+    {
+      g_autoptr (GBytes) reply = inf_lease_checked_encode (&check->reply);
+      inf_link_call_return (check->call, reply);
+    }
+  inf_lease_checked_clear (&check->reply);
   g_clear_error (&check->error);
   g_object_unref (check->lease);
   g_free (check);
@@ -76,12 +81,11 @@ send_ping (Ping *ping, guint timeout_ms)
                         lease->cancellable, on_pinged, ping);
 }
 
-/* The client looks for the short id in the message, and plans the two apart. */
 static void
 on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Ping *ping = user_data;
-  g_autofree char *id = inf_peer_id_to_short (inf_endpoint_get_peer_id (ping->other));
+  Check *check = ping->check;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   gint64 left_ms = (ping->deadline_us - g_get_monotonic_time ()) / 1000;
@@ -92,15 +96,18 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
       send_ping (ping, (guint)left_ms);
       return;
     }
-  if (error && !g_cancellable_is_cancelled (ping->check->lease->cancellable))
+  /* Whatever the error is, this host is not to blame: the submitter separates the two. */
+  if (error && !g_cancellable_is_cancelled (check->lease->cancellable))
     {
-      /* whatever the other one has said, this host is not to blame */
-      error->domain = INF_ERROR;
-      error->code = INF_ERROR_UNREACHABLE;
-      g_prefix_error (&error, "can't reach another host of the job (%s): ", id);
-      g_message ("%s", error->message);
+      const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
+      g_autofree char *id = inf_peer_id_to_short (other);
+
+      g_message ("cannot reach participant %s of a job: %s", id, error->message);
+      if (!check->reply.unreachable)
+        check->reply = (InfLeaseChecked){ inf_peer_id_copy (other), g_strdup (error->message) };
+      g_clear_error (&error);
     }
-  check_answered (ping->check, error);
+  check_answered (check, error);
   inf_endpoint_unref (ping->other);
   g_free (ping);
 }
@@ -295,7 +302,8 @@ check_once_all_are_known (gpointer user_data)
 /**
  * inf_host_lease_check:
  * @lease: a lease whose files are here
- * @call: (transfer full): answered when the sandbox runs and every other participant can be reached
+ * @call: (transfer full): answered when the sandbox runs and the other participants have been
+ * pinged
  */
 void
 inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)

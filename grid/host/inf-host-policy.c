@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Every check answers NULL, or why the lease is refused: a clause that ends in the way out, and
- * that inf_host_policy_decide() puts behind "lease refused by NAME: ". */
+ * that inf_host_policy_decide() puts behind "lease refused: ". */
 typedef char *(*Check) (const InfHostPolicy *policy, const InfHostState *state,
                         const InfLeaseRequest *request, const InfPeerId *client);
 
@@ -217,8 +217,7 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
       g_autofree char *reason = checks[i](policy, state, request, client);
       if (reason)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "lease refused by %s: %s", state->name,
-                       reason);
+          g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "lease refused: %s", reason);
           return FALSE;
         }
     }

@@ -49,7 +49,6 @@ typedef struct
 
 /**
  * InfHostState:
- * @name: the host's name in the grid, for messages
  * @peer_id: its id
  * @is_draining: whether it is about to leave or quit
  * @obstacle: (nullable): why it can't contain a job; %NULL when it can
@@ -64,7 +63,6 @@ typedef struct
  */
 typedef struct
 {
-  const char *name;
   InfPeerId peer_id;
   gboolean is_draining;
   const char *obstacle;

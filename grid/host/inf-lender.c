@@ -26,7 +26,6 @@ struct _InfLender
   GObject parent;
 
   InfJobContext *context;
-  char *node_name;
   InfHostPolicy policy;
   char *paused_reason;
   char *arch;
@@ -68,7 +67,6 @@ inf_lender_finalize (GObject *object)
   g_ptr_array_unref (self->waiters);
   inf_waiting_clients_free (self->waiting_clients);
   g_hash_table_unref (self->leases);
-  g_free (self->node_name);
   g_free (self->paused_reason);
   g_free (self->arch);
   g_free (self->open_mpi_version);
@@ -229,7 +227,6 @@ static InfHostState
 current_state (InfLender *self)
 {
   InfHostState state = {
-    .name = self->node_name,
     .peer_id = *inf_keypair_get_peer_id (self->context->keypair),
     .is_draining = self->is_draining,
     .obstacle = self->obstacle,
@@ -350,8 +347,7 @@ on_request (InfLinkCall *call, gpointer user_data)
       || count_of_client (self, inf_link_call_get_peer_id (call)) >= MAX_LEASES_OF_ONE_CLIENT)
     {
       inf_host_lease_refuse (call, INF_ERROR_REFUSED,
-                             "lease refused by %s: too many leases are open; close some",
-                             self->node_name);
+                             "lease refused: too many leases are open; close some");
       return;
     }
   if (!inf_lease_request_decode (&request, inf_link_call_get_request (call), &error))
@@ -372,9 +368,9 @@ on_request (InfLinkCall *call, gpointer user_data)
   if (missing)
     {
       inf_host_lease_refuse (call, INF_ERROR_REFUSED,
-                             "the program needs %s, which %s lacks; bring it with --input and "
-                             "--env LD_LIBRARY_PATH=/job",
-                             missing, self->node_name);
+                             "the program needs %s, which this host lacks; bring it with --input "
+                             "and --env LD_LIBRARY_PATH=/job",
+                             missing);
       return;
     }
   if (!needs_no_asking (self, call, &request))
@@ -412,8 +408,7 @@ find_for (InfLender *self, InfLinkCall *call, const guint8 *lease_id)
 
   if (lease && inf_host_lease_is_client (lease, inf_link_call_get_peer_id (call)))
     return lease;
-  inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "%s holds no such lease of yours",
-                         self->node_name);
+  inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "no such lease");
   return NULL;
 }
 
@@ -431,9 +426,9 @@ has_room_for (InfLender *self, const InfLeasePrepare *prepare, GError **error)
   g_autofree char *limit = g_format_size (limit_bytes);
   g_set_error (
       error, INF_ERROR, INF_ERROR_TOO_LARGE,
-      "%s has %s free of the %s of disk that jobs may use, and the files have %s; try other "
+      "it has %s free of the %s of disk that jobs may use, and the files have %s; try other "
       "hosts or smaller files",
-      self->node_name, free, limit, needed);
+      free, limit, needed);
   return FALSE;
 }
 
@@ -610,8 +605,7 @@ close_claim (InfLender *self, const InfPeerId *client, const InfLeasePayload *pa
       return settle_claim (self, claim, payload->payload, error);
     }
   if (claims)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s holds no such lease of yours",
-                 self->node_name);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such lease");
   return FALSE;
 }
 
@@ -676,8 +670,7 @@ on_exec (InfLinkIncoming *incoming, gpointer user_data)
       return;
     }
   if (!error)
-    g_set_error (&error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s holds no such lease of yours",
-                 self->node_name);
+    g_set_error (&error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such lease");
   inf_link_incoming_reject (incoming, error);
 }
 
@@ -711,12 +704,11 @@ sweep (InfLender *self)
 /**
  * inf_lender_new:
  * @context: what it works with
- * @node_name: this node's name, for messages
  *
  * Returns: (transfer full): a lender that takes no job before inf_lender_set_policy() lets it
  */
 InfLender *
-inf_lender_new (InfJobContext *context, const char *node_name)
+inf_lender_new (InfJobContext *context)
 {
   static const struct
   {
@@ -734,7 +726,6 @@ inf_lender_new (InfJobContext *context, const char *node_name)
   InfLender *self = g_object_new (INF_TYPE_LENDER, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->node_name = g_strdup (node_name);
   self->cache = inf_input_cache_new (context->store);
   sweep (self);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)

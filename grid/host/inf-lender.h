@@ -20,7 +20,7 @@ G_DECLARE_FINAL_TYPE (InfLender, inf_lender, INF, LENDER, GObject)
  * `capacity-changed`: slots were taken or given back
  */
 
-InfLender *inf_lender_new (InfJobContext *context, const char *node_name);
+InfLender *inf_lender_new (InfJobContext *context);
 
 void inf_lender_set_policy (InfLender *lender, const InfHostPolicy *policy);
 void inf_lender_set_machine (InfLender *lender, const char *arch, const char *open_mpi_version,

@@ -18,17 +18,17 @@
 /**
  * inf_job_reason_of_host:
  * @host: (nullable): who is to blame
- * @text: (nullable): what happened there
+ * @text: (nullable): what happened there, without the host's name
  * @otherwise: what to say when there is no @text
  *
- * Returns: (transfer full): a sentence in which the host's name appears
+ * Returns: (transfer full): the text, prefixed with the host's name
  */
 char *
 inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *otherwise)
 {
   if (!text || !*text)
     text = otherwise;
-  if (!host || strstr (text, host->name))
+  if (!host)
     return g_strdup (text);
   return g_strdup_printf ("%s: %s", host->name, text);
 }

@@ -14,7 +14,7 @@
 #define INF_METHOD_LEASE_REQUEST "lease.request" /* InfLeaseRequest → InfLease */
 #define INF_METHOD_LEASE_PREPARE "lease.prepare" /* InfLeasePrepare → InfLeasePrepared */
 #define INF_METHOD_LEASE_PAY "lease.pay"         /* InfLeasePayload (voucher) → InfLeasePaid */
-#define INF_METHOD_LEASE_CHECK "lease.check"     /* ref: the sandbox runs, every link is up */
+#define INF_METHOD_LEASE_CHECK "lease.check"     /* ref → InfLeaseChecked */
 #define INF_METHOD_LEASE_STOP "lease.stop"       /* InfLeaseStop → InfLeaseStopped */
 #define INF_METHOD_LEASE_TERMINATE                                                                 \
   "lease.terminate"                              /* ref: the program was asked to end, and has */
@@ -56,6 +56,7 @@
 #define INF_KIND_LEASE_TERMINATE 116
 #define INF_KIND_LEASE_LOOK 118
 #define INF_KIND_LEASE_NOTICE 119
+#define INF_KIND_LEASE_CHECKED 120
 #define INF_KIND_SLOT_WISH 230
 #define INF_KIND_SLOT_OFFER 231
 

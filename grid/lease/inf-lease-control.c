@@ -7,11 +7,13 @@
 #define PAYLOAD_TYPE "(ayay)"
 #define PAID_TYPE "(tx)"
 #define MOVED_TYPE "(ttt)"
+#define CHECKED_TYPE "(ays)"
 #define STOP_TYPE "(ays)"
 #define STOPPED_TYPE "(ayays)"
 #define LOOK_TYPE "(ayst)"
 #define REF_TYPE "(ay)"
 #define SMALL_SIZE_BYTES 4096
+#define MAX_CHECK_REASON_BYTES 500
 
 static GVariant *
 id_to_variant (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES])
@@ -71,6 +73,52 @@ inf_lease_payload_decode (InfLeasePayload *payload, GBytes *bytes, guint8 kind, 
                               error))
     return FALSE;
   payload->payload = inf_wire_bytes_from_variant (data);
+  return TRUE;
+}
+
+void
+inf_lease_checked_clear (InfLeaseChecked *checked)
+{
+  g_clear_pointer (&checked->unreachable, g_free);
+  g_clear_pointer (&checked->reason, g_free);
+}
+
+GBytes *
+inf_lease_checked_encode (const InfLeaseChecked *checked)
+{
+  g_autofree char *reason
+      = inf_job_text_clean (checked->reason ? checked->reason : "", -1, MAX_CHECK_REASON_BYTES);
+  GVariant *id = checked->unreachable ? inf_peer_id_to_variant (checked->unreachable)
+                                      : inf_wire_variant_from_bytes (NULL);
+
+  return inf_wire_encode (INF_KIND_LEASE_CHECKED, g_variant_new ("(@ays)", id, reason));
+}
+
+/**
+ * inf_lease_checked_decode:
+ * @checked: (out caller-allocates): cleared by inf_lease_checked_clear(); unchanged on failure
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ *
+ * Returns: whether @checked was set; its reason is printable and not %NULL
+ */
+gboolean
+inf_lease_checked_decode (InfLeaseChecked *checked, GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_LEASE_CHECKED, G_VARIANT_TYPE (CHECKED_TYPE), SMALL_SIZE_BYTES, error);
+  g_autoptr (GVariant) field = NULL;
+  const char *reason;
+  InfPeerId id;
+
+  if (!body)
+    return FALSE;
+  g_variant_get (body, "(@ay&s)", &field, &reason);
+  gboolean has_id = g_variant_n_children (field) > 0;
+  if (has_id && !inf_peer_id_from_variant (field, &id))
+    return inf_message_invalid (error, "invalid peer id in the reply to a check");
+  checked->unreachable = has_id ? inf_peer_id_copy (&id) : NULL;
+  checked->reason = inf_job_text_clean (reason, -1, MAX_CHECK_REASON_BYTES);
   return TRUE;
 }
 

@@ -1,10 +1,31 @@
 #pragma once
 
+#include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-job-host.h"
 
 #include <glib.h>
 
 G_BEGIN_DECLS
+
+/**
+ * InfLeaseChecked:
+ * @unreachable: (nullable): a participant of the job that the host cannot reach; %NULL if it
+ * reaches all
+ * @reason: (nullable): why not, for people
+ *
+ * The reply to `lease.check` from a host whose sandbox is running.
+ */
+typedef struct
+{
+  InfPeerId *unreachable;
+  char *reason;
+} InfLeaseChecked;
+
+void inf_lease_checked_clear (InfLeaseChecked *checked);
+GBytes *inf_lease_checked_encode (const InfLeaseChecked *checked);
+gboolean inf_lease_checked_decode (InfLeaseChecked *checked, GBytes *bytes, GError **error);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseChecked, inf_lease_checked_clear)
 
 #define INF_LEASE_MAX_PAYLOAD_BYTES 65536
 #define INF_LEASE_MAX_REASON_BYTES 1024

@@ -47,7 +47,8 @@ collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
   if (waits_for_room (answer->runner->job, client, error))
     {
       g_autofree char *text
-          = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
+          = g_strdup_printf ("waiting for this machine's disk: %s: %s",
+                             inf_lease_client_get_host_name (client), error->message);
       InfJobEvent moved
           = { .type = INF_JOB_EVENT_MOVED, .round = answer->round, .text = text, .flag = TRUE };
 
@@ -199,10 +200,10 @@ inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action)
         inf_lease_client_stop_async (client, "the program has ended", on_stopped_to_collect,
                                      inf_job_answer_for (runner, action, host));
       else
-        inf_job_answer_later (
-            inf_job_answer_for (runner, action, host), INF_JOB_EVENT_COLLECT_FAILED,
-            g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "%s: its lease was lost when this node was restarted", host->name));
+        inf_job_answer_later (inf_job_answer_for (runner, action, host),
+                              INF_JOB_EVENT_COLLECT_FAILED,
+                              g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                           "its lease was lost when this node was restarted"));
     }
 }
 

@@ -66,11 +66,14 @@ return_problem (GTask *task)
   g_task_return_error (task, g_steal_pointer (&look->error));
 }
 
-typedef struct
+/* Keeps the first error, with the name of its host. */
+static void
+note_error (Look *look, InfLeaseClient *client, const GError *error)
 {
-  GTask *task;
-  char *host_name;
-} Answer;
+  if (!look->error)
+    look->error = g_error_new (error->domain, error->code, "%s: %s",
+                               inf_lease_client_get_host_name (client), error->message);
+}
 
 static void
 add_files (Look *look, GBytes *bytes, const char *host_name, GError **error)
@@ -87,18 +90,16 @@ add_files (Look *look, GBytes *bytes, const char *host_name, GError **error)
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Answer *answer = user_data;
-  g_autofree char *host_name = answer->host_name;
-  g_autoptr (GTask) task = answer->task;
+  InfLeaseClient *client = INF_LEASE_CLIENT (source);
+  g_autoptr (GTask) task = user_data;
   Look *look = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) bytes
-      = inf_lease_client_look_finish (INF_LEASE_CLIENT (source), result, &error);
+  g_autoptr (GBytes) bytes = inf_lease_client_look_finish (client, result, &error);
 
   if (bytes)
-    add_files (look, bytes, host_name, &error);
-  if (error && !look->error)
-    look->error = g_steal_pointer (&error);
+    add_files (look, bytes, inf_lease_client_get_host_name (client), &error);
+  if (error)
+    note_error (look, client, error);
   if (--look->n_pending > 0)
     return;
   if (look->error)
@@ -128,11 +129,9 @@ inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callb
       InfLeaseClient *client = find_client (runner, host);
       if (!client)
         continue;
-      Answer *answer = g_new0 (Answer, 1);
-      answer->task = g_object_ref (task);
-      answer->host_name = g_strdup (host->name);
       look->n_pending++;
-      inf_lease_client_look_async (client, "", 0, runner->cancellable, on_listed, answer);
+      inf_lease_client_look_async (client, "", 0, runner->cancellable, on_listed,
+                                   g_object_ref (task));
     }
   if (look->n_pending == 0)
     return_problem (task);
@@ -160,8 +159,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_pointer (task, bytes, (GDestroyNotify)g_bytes_unref);
       return;
     }
-  if (!look->error)
-    look->error = g_steal_pointer (&error);
+  note_error (look, INF_LEASE_CLIENT (source), error);
   ask_next (g_steal_pointer (&task));
 }
 

@@ -265,9 +265,9 @@ lease_one (InfJobRunner *self, guint round, const InfJobHost *host, char **libra
 
   if (!endpoint)
     {
-      inf_job_answer_later (
-          inf_job_answer_new (self, round, &host->peer_id), INF_JOB_EVENT_LEASE_REFUSED,
-          g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "%s has left the grid", host->name));
+      inf_job_answer_later (inf_job_answer_new (self, round, &host->peer_id),
+                            INF_JOB_EVENT_LEASE_REFUSED,
+                            g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "it has left the grid"));
       return;
     }
   InfLeaseClient *client = inf_lease_client_new (self->context, endpoint, &key, host->name);
@@ -463,27 +463,26 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
                              inf_job_answer_new (runner, action->round, NULL));
 }
 
-/* A host that can't reach another names it by its short id; what follows may be that one's words.
- * Returns: whether that is so */
-static gboolean
-tell_hosts_apart (InfJobAnswer *answer, const GError *error)
+static void
+report_unreachable (InfJobAnswer *answer, const InfLeaseChecked *checked)
 {
-  GPtrArray *hosts = inf_job_get_hosts (answer->runner->job);
-  const char *named
-      = inf_error_is_unreachable (error) ? strstr (error->message, "of the job (") : NULL;
+  const InfJobHost *other = inf_peer_id_equal (checked->unreachable, &answer->host)
+                                ? NULL
+                                : inf_job_get_host (answer->runner->job, checked->unreachable);
+  g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
+                                           other ? other->name : "the submitter", checked->reason);
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_CHECK_FAILED,
+    .round = answer->round,
+    .host = &answer->host,
+    .code = INF_ERROR_UNREACHABLE,
+    .text = text,
+    .flag = other != NULL,
+  };
 
-  for (guint i = 0; named && i < hosts->len; i++)
-    {
-      const InfJobHost *other = hosts->pdata[i];
-      g_autofree char *id = inf_peer_id_to_short (&other->peer_id);
-
-      if (inf_peer_id_equal (&other->peer_id, &answer->host)
-          || !g_str_has_prefix (strchr (named, '(') + 1, id))
-        continue;
-      g_signal_emit_by_name (answer->runner, "hosts-apart", &answer->host, &other->peer_id);
-      return TRUE;
-    }
-  return FALSE;
+  if (other)
+    g_signal_emit_by_name (answer->runner, "hosts-apart", &answer->host, checked->unreachable);
+  inf_job_runner_handle (answer->runner, &event);
 }
 
 static void
@@ -491,22 +490,15 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfJobAnswer *answer = user_data;
   g_autoptr (GError) error = NULL;
+  const InfLeaseChecked *checked
+      = inf_lease_client_check_finish (INF_LEASE_CLIENT (source), result, &error);
 
-  if (inf_lease_client_check_finish (INF_LEASE_CLIENT (source), result, &error))
-    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECKED, NULL);
+  if (!checked)
+    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECK_FAILED, error);
+  else if (checked->unreachable)
+    report_unreachable (answer, checked);
   else
-    {
-      InfJobEvent event = {
-        .type = INF_JOB_EVENT_CHECK_FAILED,
-        .round = answer->round,
-        .host = &answer->host,
-        .code = inf_job_event_code_for (error),
-        .text = error->message,
-        .flag = tell_hosts_apart (answer, error),
-      };
-
-      inf_job_runner_handle (answer->runner, &event);
-    }
+    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECKED, NULL);
   inf_job_answer_free (answer);
 }
 

@@ -105,7 +105,7 @@ settle (GTask *task)
 
   if (!book (self, &settlement, &settlement_bytes, &error))
     {
-      inf_lease_client_return_boolean (task, FALSE, error);
+      g_task_return_error (task, error);
       return;
     }
   *amount = settlement.amount_ucredits;

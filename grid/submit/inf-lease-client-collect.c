@@ -36,7 +36,6 @@ static void
 on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  InfLeaseClient *self = g_task_get_source_object (task);
   Collect *collect = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
 
@@ -46,7 +45,6 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
                              (GDestroyNotify)inf_file_list_unref);
       return;
     }
-  inf_lease_client_name_host (self, &error);
   g_task_return_error (task, g_steal_pointer (&error));
 }
 
@@ -139,7 +137,7 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
   if (collect->wanted)
     fetch_wanted (task);
   else
-    inf_lease_client_return_boolean (task, FALSE, error);
+    g_task_return_error (task, error);
 }
 
 /* There may be a hundred thousand. @task: (transfer full) */
@@ -161,7 +159,7 @@ on_list_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_files_fetch_finish (INF_FILES (source), result, &error))
     choose (g_steal_pointer (&task));
   else
-    inf_lease_client_return_boolean (task, FALSE, error);
+    g_task_return_error (task, error);
 }
 
 /* @task: (transfer full) */
@@ -190,7 +188,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!inf_lease_outputs_decode (&collect->outputs, reply, &self->host_key, &error))
     {
-      inf_lease_client_return_boolean (task, FALSE, error);
+      g_task_return_error (task, error);
       return;
     }
   g_clear_pointer (&self->statement, g_bytes_unref);

@@ -31,7 +31,6 @@ struct _InfLeaseClient
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);
-void inf_lease_client_name_host (InfLeaseClient *client, GError **error);
 void inf_lease_client_ask (InfLeaseClient *client, const char *method, GBytes *request,
                            guint timeout_ms, GCancellable *cancellable,
                            GAsyncReadyCallback callback, GTask *task);
@@ -43,6 +42,5 @@ void inf_lease_client_ask_patiently (InfLeaseClient *client, const char *method,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      GTask *task);
 GBytes *inf_lease_client_take_late_reply (GObject *source, GAsyncResult *result, GTask *task);
-gboolean inf_lease_client_return_boolean (GTask *task, gboolean success, GError *error);
 
 G_END_DECLS

@@ -118,6 +118,12 @@ inf_lease_client_get_host_key (InfLeaseClient *client)
   return &client->host_key;
 }
 
+const char *
+inf_lease_client_get_host_name (InfLeaseClient *client)
+{
+  return client->host_name;
+}
+
 /**
  * inf_lease_client_get_lease:
  * @client: a lease's client
@@ -156,14 +162,6 @@ inf_lease_client_get_lease_id (InfLeaseClient *self)
   return inf_lease_get_terms (self->lease)->lease_id;
 }
 
-/* What a host says in an error is shown to people: its name comes first, once. */
-void
-inf_lease_client_name_host (InfLeaseClient *self, GError **error)
-{
-  if (!strstr ((*error)->message, self->host_name))
-    g_prefix_error (error, "%s: ", self->host_name);
-}
-
 void
 inf_lease_client_ask (InfLeaseClient *self, const char *method, GBytes *request, guint timeout_ms,
                       GCancellable *cancellable, GAsyncReadyCallback callback, GTask *task)
@@ -176,30 +174,13 @@ inf_lease_client_ask (InfLeaseClient *self, const char *method, GBytes *request,
 GBytes *
 inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task)
 {
-  InfLeaseClient *self = g_task_get_source_object (task);
   g_autoptr (GError) error = NULL;
   GBytes *reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
   if (reply)
     return reply;
-  inf_lease_client_name_host (self, &error);
   g_task_return_error (task, g_steal_pointer (&error));
   return NULL;
-}
-
-gboolean
-inf_lease_client_return_boolean (GTask *task, gboolean success, GError *error)
-{
-  InfLeaseClient *self = g_task_get_source_object (task);
-
-  if (success)
-    g_task_return_boolean (task, TRUE);
-  else
-    {
-      inf_lease_client_name_host (self, &error);
-      g_task_return_error (task, error);
-    }
-  return success;
 }
 
 static void
@@ -217,9 +198,13 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
                    && inf_lease_verify (lease, &self->host_key,
                                         inf_keypair_get_public_key (self->context->keypair),
                                         &self->request, &error);
-  if (valid)
-    self->lease = g_steal_pointer (&lease);
-  inf_lease_client_return_boolean (task, valid, error);
+  if (!valid)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  self->lease = g_steal_pointer (&lease);
+  g_task_return_boolean (task, TRUE);
 }
 
 static void
@@ -271,8 +256,10 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!reply)
     return;
   inf_lease_prepared_init (&prepared);
-  inf_lease_client_return_boolean (task, inf_lease_prepared_decode (&prepared, reply, &error),
-                                   error);
+  if (inf_lease_prepared_decode (&prepared, reply, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
 }
 
 /**
@@ -310,11 +297,33 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_boolean (task, TRUE);
 }
 
+static void
+on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
+  GError *error = NULL;
+
+  if (!reply)
+    return;
+  if (inf_lease_checked_decode (g_task_get_task_data (task), reply, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+checked_free (gpointer data)
+{
+  inf_lease_checked_clear (data);
+  g_free (data);
+}
+
 /**
  * inf_lease_client_check_async:
  * @client: a client whose lease is prepared
  * @cancellable: (nullable): gives up
- * @callback: when the host's sandbox runs and it has a link to every other participant
+ * @callback: when the host's sandbox runs and it has pinged the other participants
  * @user_data: for @callback
  */
 void
@@ -323,16 +332,19 @@ inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
 {
   g_autoptr (GBytes) bytes
       = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_CHECK);
+  GTask *task = g_task_new (client, cancellable, callback, user_data);
 
+  g_task_set_task_data (task, g_new0 (InfLeaseChecked, 1), checked_free);
   inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, INF_LEASE_CHECK_TIMEOUT_MS,
-                        cancellable, on_answered,
-                        g_task_new (client, cancellable, callback, user_data));
+                        cancellable, on_checked, task);
 }
 
-gboolean
+/* Returns: (transfer none) (nullable): the host's reply, valid as long as @result */
+const InfLeaseChecked *
 inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
-  return g_task_propagate_boolean (G_TASK (result), error);
+  return g_task_propagate_boolean (G_TASK (result), error) ? g_task_get_task_data (G_TASK (result))
+                                                           : NULL;
 }
 
 /**
@@ -439,7 +451,10 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_free (self->end_reason);
       self->end_reason = g_steal_pointer (&stopped.reason);
     }
-  inf_lease_client_return_boolean (task, decoded, error);
+  if (decoded)
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
 }
 
 /**

@@ -33,6 +33,7 @@ InfLeaseClient *inf_lease_client_new_held (InfJobContext *context, InfEndpoint *
 
 InfEndpoint *inf_lease_client_get_endpoint (InfLeaseClient *client);
 const InfPublicKey *inf_lease_client_get_host_key (InfLeaseClient *client);
+const char *inf_lease_client_get_host_name (InfLeaseClient *client);
 InfLease *inf_lease_client_get_lease (InfLeaseClient *client);
 
 const InfLeaseMoved *inf_lease_client_get_moved (InfLeaseClient *client);
@@ -51,8 +52,8 @@ gboolean inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *
 
 void inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
                                    GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result,
-                                        GError **error);
+const InfLeaseChecked *inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result,
+                                                      GError **error);
 
 void inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
                                        GAsyncReadyCallback callback, gpointer user_data);

@@ -22,6 +22,9 @@ system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
 grid_garble = shared_module('grid-garble', 'fixture/grid-garble.c', name_prefix: '')
+grid_faulty_host = executable('grid-faulty-host', '../../daemon/infinityd.c', 'fixture/grid-faulty-host.c',
+  link_args: '-Wl,--wrap=inf_lease_prepared_encode,--wrap=inf_lease_checked_encode,--wrap=inf_lease_outputs_encode',
+  dependencies: daemon_dep)
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
 grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
@@ -43,6 +46,7 @@ system_tests = {
   'inf-crowded': [],
   'inf-discovery': [],
   'inf-every-state': [],
+  'inf-faulty-host': [],
   'inf-files': [],
   'inf-folders': [],
   'inf-habits': [],
@@ -71,7 +75,7 @@ system_tests = {
   'inf-udp-blocked': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_garble, grid_halt, grid_hasty_node, grid_stranger, reference_sum_product, system_mpi]
+  grid_faulty_host, grid_garble, grid_halt, grid_hasty_node, grid_stranger, reference_sum_product, system_mpi]
 
 # where machines whose infinityd is root's differ: who a job is, who keeps its limits, whose its files are
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']

@@ -153,7 +153,7 @@ test_libraries (void)
                  "");
   assert_prints ("infinity run ./mpich; echo $?", "*linked with MPICH*before it ran*126\n");
   assert_prints ("infinity run --host ash ./plain",
-                 "*needs libfoo.so.3, which ash lacks*before it ran*");
+                 "*ash: the program needs libfoo.so.3, which this host lacks*before it ran*");
   assert_prints ("infinity run --host ash ./origin; echo $?",
                  "*needs libfoo.so.3, which ash lacks*127\n");
   assert_prints ("infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");

@@ -58,7 +58,7 @@ test_slots_taken (void)
         = grid_call (grid, "oak", "run", "--slots", "1", payload, "try", NULL);
     g_assert_cmpint (second->status, ==, NOT_ENOUGH);
     g_assert_nonnull (strstr (
-        second->err, "lease refused by elm: 0 of 2 slots free, 1 asked; try other hosts or later"));
+        second->err, "elm: lease refused: 0 of 2 slots free, 1 asked; try other hosts or later"));
   }
   g_assert_cmpint (grid_count_strangers (grid, "elm"), >, 0);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
@@ -105,7 +105,7 @@ test_too_long (void)
 {
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
   EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"),
-                  "lease refused by elm: jobs run for 30 s at most, 61 s asked; try a shorter "
+                  "elm: lease refused: jobs run for 30 s at most, 61 s asked; try a shorter "
                   "--time-limit");
   grid_must (grid, "oak", "run", "--time-limit", "30s", payload, "try", NULL);
   grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);

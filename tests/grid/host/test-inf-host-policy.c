@@ -19,7 +19,7 @@ acceptable (void)
 {
   Case c = {
     .policy = { .hosting = TRUE, .slots = 4, .memory_bytes = 1 << 30, .price_ucredits = 1000 },
-    .state = { .name = "oak", .arch = "x86_64", .open_mpi_version = "4.1.4", .offers = offers },
+    .state = { .arch = "x86_64", .open_mpi_version = "4.1.4", .offers = offers },
     .request = { .slots = 4,
                  .memory_bytes = 512 << 20,
                  .max_price_ucredits = 1000,
@@ -66,7 +66,7 @@ test_refuses_when_not_hosting (void)
   Case c = acceptable ();
 
   c.policy.hosting = FALSE;
-  assert_refused (&c, "lease refused by oak: it does not take jobs; its owner can say: "
+  assert_refused (&c, "lease refused: it does not take jobs; its owner can say: "
                       "infinity host start");
 }
 
@@ -76,7 +76,7 @@ test_refuses_when_paused (void)
   Case c = acceptable ();
 
   c.policy.paused_reason = "until 14:00";
-  assert_refused (&c, "lease refused by oak: paused by its owner (until 14:00); try later or "
+  assert_refused (&c, "lease refused: paused by its owner (until 14:00); try later or "
                       "other hosts");
 }
 
@@ -86,7 +86,7 @@ test_refuses_when_draining (void)
   Case c = acceptable ();
 
   c.state.is_draining = TRUE;
-  assert_refused (&c, "lease refused by oak: it is about to leave the grid; try other hosts");
+  assert_refused (&c, "lease refused: it is about to leave the grid; try other hosts");
 }
 
 static void
@@ -95,7 +95,7 @@ test_refuses_what_it_cannot_contain (void)
   Case c = acceptable ();
 
   c.state.obstacle = "bubblewrap is missing; its owner can run: sudo apt install bubblewrap";
-  assert_refused (&c, "lease refused by oak: it can't contain a job: bubblewrap is missing; its "
+  assert_refused (&c, "lease refused: it can't contain a job: bubblewrap is missing; its "
                       "owner can run: sudo apt install bubblewrap");
 }
 
@@ -105,13 +105,12 @@ test_refuses_missing_slots (void)
   Case c = acceptable ();
 
   c.state.slots_used = 2;
-  assert_refused (&c,
-                  "lease refused by oak: 2 of 4 slots free, 4 asked; try fewer --slots or later");
+  assert_refused (&c, "lease refused: 2 of 4 slots free, 4 asked; try fewer --slots or later");
   c.state.slots_used = 4;
-  assert_refused (&c, "lease refused by oak: 0 of 4 slots free, 4 asked; try other hosts or later");
+  assert_refused (&c, "lease refused: 0 of 4 slots free, 4 asked; try other hosts or later");
   c.state.slots_used = 0;
   c.request.slots = 5;
-  assert_refused (&c, "lease refused by oak: 4 of 4 slots free, 5 asked; try --slots 4");
+  assert_refused (&c, "lease refused: 4 of 4 slots free, 5 asked; try --slots 4");
 }
 
 static void
@@ -120,7 +119,7 @@ test_slots_lowered_below_use_count_as_none (void)
   Case c = acceptable ();
 
   c.state.slots_used = 7;
-  assert_refused (&c, "lease refused by oak: 0 of 4 slots free, 4 asked; try other hosts or later");
+  assert_refused (&c, "lease refused: 0 of 4 slots free, 4 asked; try other hosts or later");
 }
 
 static void
@@ -129,10 +128,10 @@ test_refuses_missing_memory (void)
   Case c = acceptable ();
 
   c.state.memory_used_bytes = 768 << 20;
-  assert_refused (&c, "lease refused by oak: 256 of 1024 MiB of memory free, 512 MiB needed; "
+  assert_refused (&c, "lease refused: 256 of 1024 MiB of memory free, 512 MiB needed; "
                       "try --memory 256M or other hosts");
   c.state.memory_used_bytes = 1 << 30;
-  assert_refused (&c, "lease refused by oak: 0 of 1024 MiB of memory free, 512 MiB needed; try "
+  assert_refused (&c, "lease refused: 0 of 1024 MiB of memory free, 512 MiB needed; try "
                       "other hosts or later");
 }
 
@@ -143,7 +142,7 @@ test_refuses_a_lease_without_memory (void)
 
   c.policy.memory_bytes = c.request.memory_bytes = 0;
   inf_host_policy_complete_request (&c.policy, &c.request);
-  assert_refused (&c, "lease refused by oak: it has no memory for jobs; try other hosts");
+  assert_refused (&c, "lease refused: it has no memory for jobs; try other hosts");
 }
 
 static void
@@ -188,7 +187,7 @@ test_refuses_a_share_that_is_taken (void)
   c.request.slots = 2;
   c.request.memory_bytes = 0;
   inf_host_policy_complete_request (&c.policy, &c.request);
-  assert_refused (&c, "lease refused by oak: 256 of 1024 MiB of memory free, 512 MiB needed; "
+  assert_refused (&c, "lease refused: 256 of 1024 MiB of memory free, 512 MiB needed; "
                       "try --memory 256M or other hosts");
 }
 
@@ -198,7 +197,7 @@ test_refuses_another_architecture (void)
   Case c = acceptable ();
 
   c.request.arch = (char *)"aarch64";
-  assert_refused (&c, "lease refused by oak: it is x86_64, the program needs aarch64; build it "
+  assert_refused (&c, "lease refused: it is x86_64, the program needs aarch64; build it "
                       "for both or choose others");
 }
 
@@ -208,10 +207,10 @@ test_refuses_another_open_mpi (void)
   Case c = acceptable ();
 
   c.request.open_mpi_series = (char *)"5.0";
-  assert_refused (&c, "lease refused by oak: it has Open MPI 4.1.4, the series 5.0 is needed; "
+  assert_refused (&c, "lease refused: it has Open MPI 4.1.4, the series 5.0 is needed; "
                       "try other hosts");
   c.state.open_mpi_version = NULL;
-  assert_refused (&c, "lease refused by oak: it has no Open MPI, 5.0 is needed; its owner can "
+  assert_refused (&c, "lease refused: it has no Open MPI, 5.0 is needed; its owner can "
                       "install openmpi-bin");
 }
 
@@ -221,7 +220,7 @@ test_refuses_programs_not_offered (void)
   Case c = acceptable ();
 
   c.request.program = (char *)"blender";
-  assert_refused (&c, "lease refused by oak: it does not offer the program 'blender'; give the "
+  assert_refused (&c, "lease refused: it does not offer the program 'blender'; give the "
                       "path of an own executable");
 }
 
@@ -232,13 +231,13 @@ test_refuses_ways_out_that_its_owner_does_not_allow (void)
   InfInternetPolicy internet = { .names = "*.example.org" };
 
   c.request.internet = (char *)"a.example.org,example.net";
-  assert_refused (&c, "lease refused by oak: its owner gives jobs no way to the internet; try "
+  assert_refused (&c, "lease refused: its owner gives jobs no way to the internet; try "
                       "other hosts");
   c.policy.internet = &internet;
-  assert_refused (&c, "lease refused by oak: its owner does not let jobs reach example.net; try "
+  assert_refused (&c, "lease refused: its owner does not let jobs reach example.net; try "
                       "other hosts");
   c.request.internet = (char *)"*";
-  assert_refused (&c, "lease refused by oak: its owner lets jobs reach *.example.org alone; try "
+  assert_refused (&c, "lease refused: its owner lets jobs reach *.example.org alone; try "
                       "--reach with names, or other hosts");
   c.request.internet = (char *)"a.example.org";
   g_assert_true (decide (&c, NULL));
@@ -250,7 +249,7 @@ test_refuses_prices_below_its_own (void)
   Case c = acceptable ();
 
   c.request.max_price_ucredits = 999;
-  assert_refused (&c, "lease refused by oak: it costs 0.001 credits per second, 0.000999 offered; "
+  assert_refused (&c, "lease refused: it costs 0.001 credits per second, 0.000999 offered; "
                       "try --max-price 0.001");
 }
 
@@ -261,7 +260,7 @@ test_refuses_clients_not_chosen (void)
   g_autoptr (GHashTable) allowed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
 
   c.policy.allowed_clients = allowed;
-  assert_refused (&c, "lease refused by oak: its owner takes jobs from chosen clients only; ask "
+  assert_refused (&c, "lease refused: its owner takes jobs from chosen clients only; ask "
                       "to be added");
   g_hash_table_add (allowed, &c.client);
   g_assert_true (decide (&c, NULL));
@@ -274,7 +273,7 @@ test_refuses_leases_too_long (void)
 
   c.policy.max_duration_us = 30 * G_USEC_PER_SEC;
   c.request.duration_us = 60 * G_USEC_PER_SEC + 1;
-  assert_refused (&c, "lease refused by oak: jobs run for 30 s at most, 61 s asked; try a shorter "
+  assert_refused (&c, "lease refused: jobs run for 30 s at most, 61 s asked; try a shorter "
                       "--time-limit");
 }
 

@@ -62,14 +62,14 @@ test_refused_lease_releases_the_others_and_plans_anew (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
   job_fixture_say (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED,
-                   "lease refused by oak: 1 of 4 slots free, 2 asked");
+                   "1 of 4 slots free, 2 asked");
   assert_actions (job_fixture_tell (&f, INF_JOB_EVENT_LEASED, "ash"), "release ash");
   assert_actions (job_fixture_tell (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
   g_assert_true (inf_job_is_excluded (f.job, &oak));
   g_assert_false (inf_job_is_excluded (f.job, &ash));
   g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 1);
   assert_actions (impossible (&f, TRUE), "finished");
-  assert_reason (&f, "lease refused by oak: 1 of 4 slots free, 2 asked; and no other plan: "
+  assert_reason (&f, "oak: 1 of 4 slots free, 2 asked; and no other plan: "
                      "2 hosts wanted, 1 matches");
   g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_REFUSED);
 }
@@ -181,7 +181,7 @@ test_retries_on_other_hosts (void)
   g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 2);
   g_assert_true (inf_job_is_excluded (f.job, &oak));
   job_fixture_plan (&f, "ash elm");
-  job_fixture_say (&f, INF_JOB_EVENT_LEASE_REFUSED, "elm", INF_ERROR_REFUSED, "elm is full");
+  job_fixture_say (&f, INF_JOB_EVENT_LEASE_REFUSED, "elm", INF_ERROR_REFUSED, "no free slots");
   job_fixture_tell (&f, INF_JOB_EVENT_LEASED, "ash");
   job_fixture_tell (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_actions (job_fixture_plan (&f, "ash yew"), "lease ash yew");
@@ -241,6 +241,18 @@ test_outputs_that_cannot_be_fetched_fail_the_job (void)
   g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_CORRUPT);
 }
 
+static void
+test_host_is_named_whatever_the_message_contains (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_COLLECTING);
+  job_fixture_say (&f, INF_JOB_EVENT_COLLECT_FAILED, "ash", INF_ERROR_CORRUPT, "wrong hash");
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "ash: wrong hash");
+}
+
 /* A host whose disk is full, say: the job is retried, if it may be. */
 static void
 test_host_that_can_not_hand_over_spoils_the_attempt (void)
@@ -254,7 +266,7 @@ test_host_that_can_not_hand_over_spoils_the_attempt (void)
                                                        .round = 1,
                                                        .host = &oak,
                                                        .code = INF_ERROR_TOO_LARGE,
-                                                       .text = "oak: ring.txt: the disk is full",
+                                                       .text = "ring.txt: the disk is full",
                                                        .flag = TRUE }),
                   "settle oak ash");
   job_fixture_tell (&f, INF_JOB_EVENT_SETTLED, "oak");
@@ -455,5 +467,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job/restart", test_restart_undoes_or_goes_on);
   g_test_add_func ("/job/node-stops", test_node_that_stops_cancels_nothing);
   g_test_add_func ("/job/restart-while-running", test_restart_while_running_fails_the_attempt);
+  g_test_add_func ("/job/host-is-named", test_host_is_named_whatever_the_message_contains);
   return g_test_run ();
 }

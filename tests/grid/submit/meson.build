@@ -5,6 +5,11 @@ foreach path : ['inf-job-log', 'inf-job-stager', 'inf-job-stdin', 'plan/inf-plan
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
+test('inf-lease-client',
+  executable('test-inf-lease-client', 'test-inf-lease-client.c', link_with: link_fixture,
+    dependencies: [grid_submit_dep, ssh_dep]),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
 # The meters of both sides have to agree.
 test('inf-meter',
   executable('test-inf-meter', 'test-inf-meter.c', dependencies: [grid_host_dep, grid_submit_dep]),
