@@ -28,7 +28,12 @@ configure (InfSandboxConfig *config, gboolean has_log)
   g_string_append (text, "btl_tcp_disable_family = 6\n");
   g_string_append (text, "pml = ob1\n");
   g_string_append (text, "btl = self,vader,tcp\n");
-  g_string_append (text, "btl_vader_single_copy_mechanism = none\n");
+  /* UCX crashes in the sandbox. Debian's file, which this one hides, excludes pt2pt too, but no
+   * other component provides windows over TCP. */
+  g_string_append (text, "osc = ^ucx\n");
+  /* The sandbox refuses process_vm_readv(). With "none", windows on one host would fall back to
+   * pt2pt, which does not support MPI_THREAD_MULTIPLE. */
+  g_string_append (text, "btl_vader_single_copy_mechanism = emulated\n");
   g_string_append (text, "btl_base_warn_component_unused = 0\n");
   /* Whom a rank waits for may need its core: another rank, or infinityd, which carries the message.
    * Without yielding, that one waits for the end of a time slice. */

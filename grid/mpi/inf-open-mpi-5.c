@@ -51,6 +51,8 @@ configure_ranks (InfSandboxConfig *config)
   g_string_append (text, "reachable = weighted\n");
   g_string_append (text, "pml = ob1\n");
   g_string_append (text, "btl = self,sm,tcp\n");
+  /* As in Debian's file, which this one hides. UCX does not work in the sandbox. */
+  g_string_append (text, "osc = ^ucx\n");
   g_string_append (text, "btl_base_warn_component_unused = 0\n");
   /* Whom a rank waits for may need its core: another rank, or infinityd, which carries the message.
    * Without yielding, that one waits for the end of a time slice. */
