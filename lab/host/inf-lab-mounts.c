@@ -121,6 +121,25 @@ mount_etc (const char *host_dir, const char *etc_hosts)
     g_debug ("/etc/hostname: %s", g_strerror (errno));
 }
 
+/* Jobs never run as root, so a /dev/fuse that only root can open would leave them without a shared
+ * folder. The host gets a device node of its own; the machine's is unchanged. Only root can create
+ * one. */
+static void
+mount_fuse (const char *host_dir)
+{
+  g_autofree char *stage = g_build_filename (host_dir, "stage", NULL);
+  g_autofree char *node = g_build_filename (stage, "fuse", NULL);
+  struct stat info;
+
+  if (stat ("/dev/fuse", &info) < 0 || !S_ISCHR (info.st_mode) || (info.st_mode & S_IWOTH)
+      || mount ("tmpfs", stage, "tmpfs", MS_NOSUID, "mode=0700") < 0)
+    return;
+  if (mknod (node, S_IFCHR, info.st_rdev) < 0 || chmod (node, 0666) < 0
+      || mount (node, "/dev/fuse", NULL, MS_BIND, NULL) < 0)
+    g_debug ("/dev/fuse stays closed: %s", g_strerror (errno));
+  umount2 (stage, MNT_DETACH);
+}
+
 static gboolean
 is_private_dir (const char *path)
 {
@@ -173,6 +192,7 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
       return fail_errno (error, "/proc");
     }
   mount_sys (host_dir);
+  mount_fuse (host_dir);
   mount_etc (host_dir, etc_hosts);
   mounted = mount_home (host_dir, error) && mount_tmpfs ("/dev/shm", "mode=1777", error)
             && bind (var_tmp, "/var/tmp", error) && mount_run (error) && bind (tmp, "/tmp", error);

@@ -17,8 +17,7 @@ static const char *const dropped[]
     = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME",
         "DBUS_SESSION_BUS_ADDRESS", "TMPDIR",        "INFINITY_LAB_DIR" };
 
-/* The hosts have this machine's devices. Without this one, none could take part in a job that
- * shares its folder. */
+/* Without this device, no host could take part in a job that shares its folder. */
 static gboolean
 is_fuse_open_to_all (void)
 {
