@@ -186,6 +186,7 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
   g_autoptr (GVariant) plan = NULL;
   g_autofree char *text = NULL;
   gboolean possible = FALSE;
+  gboolean has_separate_folders = FALSE;
 
   if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
       || !warn_of_unknown_excluded (client, spec, error))
@@ -199,6 +200,10 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
     }
   if (!inf_list_options.is_quiet)
     inf_terminal_message ("%s%s", possible ? "" : "Waits for hosts: ", text);
+  g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
+  if (has_separate_folders && !inf_list_options.is_quiet)
+    inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
+                          "other hosts or share a file with MPI-IO.");
   return agree_to_spend_all (plan, error);
 }
 

@@ -76,7 +76,9 @@ inf_plan_bar_show_words (InfPlanBar *self, const InfPlanWords *words)
                                                                : "infinity-stopped-symbolic");
   show_text (self->title, words->title);
   show_text (self->cost, words->cost);
-  show_text (self->more, *words->reason ? words->reason : words->warning);
+  g_autofree char *more = g_strconcat (words->reason, *words->reason && *words->warning ? "\n" : "",
+                                       words->warning, NULL);
+  show_text (self->more, more);
   show_remedy (self, words->remedy);
 }
 

@@ -74,6 +74,17 @@ describe_cost (InfPlanWords *words, guint64 per_minute, guint64 worst_case, gint
 }
 
 static void
+warn_of_separate_folders (InfPlanWords *words)
+{
+  g_autofree char *earlier = words->warning;
+
+  words->warning = g_strjoin (" ",
+                              _ ("The hosts have separate folders: ranks cannot read files written"
+                                 " on other hosts or share a file with MPI-IO."),
+                              earlier, NULL);
+}
+
+static void
 take_price (InfPlanWords *words, guint64 ucredits)
 {
   g_autofree char *price = inf_phrase_price (ucredits);
@@ -175,12 +186,14 @@ inf_plan_words_describe (InfPlanWords *words, GVariant *plan, gint64 balance_ucr
   const char *reason = "";
   guint64 per_minute = 0;
   guint64 worst_case = 0;
+  gboolean has_separate_folders = FALSE;
 
   *words = (InfPlanWords){ .title = NULL };
   g_variant_lookup (plan, "possible", "b", &words->is_possible);
   g_variant_lookup (plan, "reason", "&s", &reason);
   g_variant_lookup (plan, "price-per-minute", "t", &per_minute);
   g_variant_lookup (plan, "worst-case", "t", &worst_case);
+  g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
   if (words->is_possible && hosts && g_variant_n_children (hosts))
     {
       words->can_run = TRUE;
@@ -189,6 +202,8 @@ inf_plan_words_describe (InfPlanWords *words, GVariant *plan, gint64 balance_ucr
     }
   else
     describe_impossible (words, reason, cause, waits);
+  if (has_separate_folders && words->can_run)
+    warn_of_separate_folders (words);
   words->cost = words->cost ? words->cost : g_strdup ("");
   words->warning = words->warning ? words->warning : g_strdup ("");
   words->reason = words->reason ? words->reason : g_strdup ("");

@@ -39,7 +39,7 @@ handle_plan (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVariant
   if (!spec)
     return TRUE;
   g_autoptr (InfPlan) plan = inf_job_planner_plan (inf_node_get_context (node), spec);
-  inf_dbus_jobs1_complete_plan (skeleton, invocation, inf_view_describe_plan (plan));
+  inf_dbus_jobs1_complete_plan (skeleton, invocation, inf_view_describe_plan (plan, spec));
   return TRUE;
 }
 

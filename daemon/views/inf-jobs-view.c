@@ -130,12 +130,12 @@ inf_view_describe_job (InfNode *node, InfJob *job)
 
 /**
  * inf_view_describe_plan:
- * @plan: what submitting a job would do
+ * @plan: what submitting @spec would do
  *
  * Returns: (transfer floating): the a{sv} that the contract documents
  */
 GVariant *
-inf_view_describe_plan (const InfPlan *plan)
+inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   GVariantBuilder hosts;
@@ -154,6 +154,11 @@ inf_view_describe_plan (const InfPlan *plan)
   g_variant_dict_insert (&dict, "worst-case", "t", plan->worst_case_ucredits);
   if (inf_plan_is_possible (plan) && plan->is_underfunded)
     g_variant_dict_insert (&dict, "credits-last-us", "x", plan->funded_us);
+  /* An impossible plan has no hosts yet, but the job may wait for several. */
+  gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
+  g_variant_dict_insert (&dict, "separate-folders", "b",
+                         spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN
+                             && may_span_hosts);
   return g_variant_dict_end (&dict);
 }
 

@@ -19,7 +19,7 @@ GVariant *inf_view_list_peers (InfNode *node, GError **error);
 char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
-GVariant *inf_view_describe_plan (const InfPlan *plan);
+GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec);
 void inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
                                GAsyncReadyCallback callback, gpointer user_data);
 GVariant *inf_view_list_jobs_finish (GAsyncResult *result, guint *ret_total, GError **error);

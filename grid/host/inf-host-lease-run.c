@@ -171,6 +171,12 @@ make_sandbox (InfHostLease *self)
        * returned. */
       inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
     }
+  else if (prepare->participants->len > 2) /* the launcher and several hosts */
+    {
+      /* When a file exists on some hosts only, MPI_File_open() hangs with OMPIO and fails on all
+       * ranks with ROMIO. */
+      inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
+    }
   /* ranks need infinity-tee, which comes with the log, in any case */
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
                           log ? log : "/dev/null");

@@ -49,9 +49,15 @@ leads_into_sandbox (const char *search_path)
   return FALSE;
 }
 
+static gboolean
+contains (const char *strings, gsize size_bytes, const char *part)
+{
+  return memmem (strings, size_bytes, part, strlen (part)) != NULL;
+}
+
 /* The names of all imports are among the strings. One that only looks alike costs time, no more. */
 static gboolean
-is_self_contained (const InfExecutable *self, int fd, guint64 strings, guint64 size_bytes)
+is_self_contained (const InfExecutable *self, const char *strings, gsize size_bytes)
 {
   static const char *const plain[]
       = { "libc.so.6", "libm.so.6", "libstdc++.so.6", "libgcc_s.so.1", NULL };
@@ -59,18 +65,28 @@ is_self_contained (const InfExecutable *self, int fd, guint64 strings, guint64 s
       = { "/",      "MPI",   "dlopen",  "dlmopen", "exec",  "spawn",
           "system", "popen", "wordexp", "fork",    "clone", "syscall" };
 
-  if (self->libraries->len == 0 || size_bytes == 0 || size_bytes > MAX_TABLE_BYTES)
+  if (self->libraries->len == 0)
     return FALSE;
   for (guint i = 0; i < self->libraries->len; i++)
     if (!g_strv_contains (plain, self->libraries->pdata[i]))
       return FALSE;
-  g_autofree char *text = g_malloc (size_bytes);
-  if (read_items (fd, strings, text, size_bytes, 1) != 1)
-    return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (ways_out); i++)
-    if (memmem (text, size_bytes, ways_out[i], strlen (ways_out[i])))
+    if (contains (strings, size_bytes, ways_out[i]))
       return FALSE;
   return TRUE;
+}
+
+static void
+read_imports (InfExecutable *self, int fd, guint64 offset, guint64 size_bytes)
+{
+  if (size_bytes == 0 || size_bytes > MAX_TABLE_BYTES)
+    return;
+  g_autofree char *strings = g_malloc (size_bytes);
+  if (read_items (fd, offset, strings, size_bytes, 1) != 1)
+    return;
+  self->is_self_contained = is_self_contained (self, strings, size_bytes);
+  self->uses_mpi_io = contains (strings, size_bytes, "MPI_File_open")
+                      || contains (strings, size_bytes, "mpi_file_open");
 }
 
 static void
@@ -103,7 +119,7 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
       else if (inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
-  self->is_self_contained = is_self_contained (self, fd, strings, strings_bytes);
+  read_imports (self, fd, strings, strings_bytes);
 }
 
 /**

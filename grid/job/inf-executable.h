@@ -11,6 +11,7 @@ G_BEGIN_DECLS
  * @has_own_path: whether it looks for them in places of its own that a job can have
  * @is_self_contained: whether it has no way to MPI: it uses the C library alone, and nothing there
  *   that loads code or starts processes
+ * @uses_mpi_io: whether it calls MPI_File_open() itself, from C or Fortran
  *
  * What a program's file tells of what it needs.
  */
@@ -20,6 +21,7 @@ typedef struct
   GPtrArray *libraries;
   gboolean has_own_path;
   gboolean is_self_contained;
+  gboolean uses_mpi_io;
 } InfExecutable;
 
 InfExecutable *inf_executable_read (int fd);

@@ -1,8 +1,11 @@
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
+#include "grid/job/inf-executable.h"
 #include "grid/job/inf-job-spec.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The form a spec has on D-Bus: a dictionary, so that a client names only what it cares about and
  * keys can be added. All keys but "program" may be left out.
@@ -28,8 +31,8 @@
  *   max-price-ucredits t
  *   retries            u
  *   wait-for-hosts     b
- *   separate-folders   b       a /job for each host; otherwise true of tasks, and of all jobs of
- *                              a node with INFINITY_SEPARATE_FOLDERS=1
+ *   separate-folders   b       a /job for each host; otherwise true of tasks, and of the jobs of
+ *                              a node with INFINITY_SEPARATE_FOLDERS=1 that don't use MPI-IO
  *   internet           s       whom on the internet it wants to reach: "*", or names; "": nobody;
  *                              otherwise "*" of tasks that are of no use without
  */
@@ -130,6 +133,29 @@ find_kind (GVariant *dictionary, const char *program, const InfTaskCatalogue *ta
   else
     *ret_kind = INF_PROGRAM_INSTALLED;
   return TRUE;
+}
+
+static gboolean
+uses_mpi_io (const char *program)
+{
+  int fd = g_path_is_absolute (program) ? open (program, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+
+  if (fd < 0)
+    return FALSE;
+  g_autoptr (InfExecutable) executable = inf_executable_read (fd);
+  close (fd);
+  return executable && executable->uses_mpi_io;
+}
+
+static gboolean
+has_separate_folders_by_default (InfProgramKind kind, const char *program)
+{
+  /* Tasks exchange messages, not files, so any host will do for them. */
+  if (kind == INF_PROGRAM_BUILTIN)
+    return TRUE;
+  /* MPI-IO errors are not fatal by default, so a program that ignores them would report success
+   * without its output. It is better refused for lack of a shared folder. */
+  return g_strcmp0 (g_getenv ("INFINITY_SEPARATE_FOLDERS"), "1") == 0 && !uses_mpi_io (program);
 }
 
 static void
@@ -268,9 +294,7 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
   read_inputs (spec, dictionary);
   g_variant_lookup (dictionary, "name", "s", &spec->name);
   g_variant_lookup (dictionary, "to", "s", &spec->to);
-  /* Tasks exchange messages, not files, so any host will do for them. */
-  spec->separate_folders
-      = kind == INF_PROGRAM_BUILTIN || g_strcmp0 (g_getenv ("INFINITY_SEPARATE_FOLDERS"), "1") == 0;
+  spec->separate_folders = has_separate_folders_by_default (kind, program);
   inf_job_spec_read_options (spec, dictionary);
   read_nodes_and_slots (spec, dictionary);
   g_variant_lookup (dictionary, "memory-bytes", "t", &spec->memory_bytes);

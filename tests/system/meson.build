@@ -100,6 +100,14 @@ test('grid-debians',
   executable('test-inf-debians', 'test-inf-debians.c', dependencies: grid_fixture_dep),
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
+# each family of MPI features on two hosts, with this machine's Open MPI and with Debian 13's
+mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_dep, threads_dep])
+mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
+foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
+  test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
+    protocol: 'tap', env: test_env, timeout: 120, depends: [grid_programs, mpi_features])
+endforeach
+
 # what people type, with Open MPI 5
 test('grid-habits-trixie', system_programs['inf-habits'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)

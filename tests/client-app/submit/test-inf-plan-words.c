@@ -49,6 +49,18 @@ test_a_balance_that_does_not_last_is_told (void)
 }
 
 static void
+test_separate_folders_are_reported (void)
+{
+  g_auto (InfPlanWords) words = { .title = NULL };
+
+  describe (&words, "{'possible': <true>, 'hosts': <[('ash', @u 1, @t 500), ('elm', 1, 500)]>,"
+                    " 'price-per-minute': <@t 100000000>, 'worst-case': <@t 6000000000>,"
+                    " 'separate-folders': <true>}");
+  g_assert_true (g_pattern_match_simple ("The hosts have separate folders: *. Your credits last *",
+                                         words.warning));
+}
+
+static void
 test_advice_becomes_a_button (void)
 {
   static const struct
@@ -135,5 +147,6 @@ main (int argc, char **argv)
   g_test_add_func ("/plan-words/one-that-waits-can-be-submitted",
                    test_one_that_waits_can_be_submitted);
   g_test_add_func ("/plan-words/an-empty-answer-can-not-run", test_an_empty_answer_can_not_run);
+  g_test_add_func ("/plan-words/separate-folders", test_separate_folders_are_reported);
   return g_test_run ();
 }
