@@ -137,6 +137,12 @@ test_host_stopped_while_collecting (void)
 }
 
 static gboolean
+has_program (gpointer unused)
+{
+  return lab_fixture_sh (grid->lab, "elm", "pgrep -x sleep", NULL) == 0;
+}
+
+static gboolean
 has_no_program (gpointer unused)
 {
   return lab_fixture_sh (grid->lab, "elm", "pgrep -x bwrap", NULL) != 0;
@@ -149,6 +155,7 @@ test_host_taken_back_after_the_end (void)
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "/usr/bin/sleep", "2", NULL);
 
   grid_await_state (grid, "oak", job, "running");
+  grid_poll (has_program, NULL, GRID_TIMEOUT_MS, "the program starts");
   grid_signal_node (grid, "oak", SIGSTOP);
   grid_poll (has_no_program, NULL, GRID_TIMEOUT_MS, "the program ends");
   grid_must (grid, "elm", "host", "pause", "--stop", NULL);
