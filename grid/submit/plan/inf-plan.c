@@ -351,7 +351,8 @@ advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanReques
   if (plan->hosts->len == 0)
     return FALSE;
   advise (cause, "separate-folders", 1);
-  g_string_append (text, "; sharing takes /dev/fuse and a recent Infinity: try --separate-folders");
+  g_string_append (text, "; a shared folder requires /dev/fuse. If the ranks share no files and "
+                         "use no MPI-IO, try --separate-folders");
   return TRUE;
 }
 
