@@ -429,8 +429,9 @@
       steps a(sxx)       step, begin and end in unix microseconds, 0 while it lasts
       attempt u          from 1                       result s          the directory of its outputs, "" before
       unkept s           why the result of a job that is over can't be written, "" otherwise; see Keep
-      copied-to s        where else they are, "" for nowhere            notice s          of its result: what is missing or could not be
-                                                                        written; "" for nothing
+      to s               the directory that its outputs are to be copied to, "" for none
+      copied-to s        the same once all of them are there           notice s          what is missing, was replaced or could not
+                                                                        be written, one message per line; "" for nothing
       log-bytes t                                     price t           of all its hosts, per second; 0 before they are leased
       worst-case t       what all attempts made and left cost together, at most; 0 before it is planned
 
@@ -564,6 +565,7 @@
       complete b: the job is done, and all that it left is here
       outputs a(stss): relative name, size in bytes, SHA-256 in hexadecimal, host it came from; of a link neither size nor hash
       missing a(sss): name, why it did not come, host; missing-count t: how many these are, where the list is cut off
+      notice s: a warning about output patterns that match no file, or ""
   -->
   <interface name="org.infinitygrid.Results1">
     <method name="List">
@@ -578,19 +580,20 @@
       <arg name="name" type="s" direction="in"/>
       <arg name="outputs" type="a(ss)" direction="out"/>
     </method>
-    <!-- Copies the outputs to DIRECTORY, made when it is missing: all of them, or none, and never over an existing file. COPY, here and
-         below, as in Copies1. -->
+    <!-- Copies OUTPUTS (relative names; empty for all) to DIRECTORY, which is created if needed. FORCE overwrites files that differ.
+         docs/results.md has the rules. COPY, here and below, as in Copies1. REPORT has:
+           complete b: nothing conflicted or failed        notice s: the lists below as messages, one per line
+           replaced as: unchanged inputs, now in the result's replaced-inputs/     not-executable as: copied without that permission
+           withheld as: hidden files and links, not copied                         conflicts as: a different file exists
+           protected as: a different program or script exists                      blocked as: a link, directory or file is in the way
+           failed as: could not be written -->
     <method name="Export">
-      <arg name="name" type="s" direction="in"/>
-      <arg name="directory" type="s" direction="in"/>
-      <arg name="copy" type="s" direction="in"/>
-    </method>
-    <!-- Copies some outputs, by their relative names, as Export does. -->
-    <method name="ExportSome">
       <arg name="name" type="s" direction="in"/>
       <arg name="outputs" type="as" direction="in"/>
       <arg name="directory" type="s" direction="in"/>
+      <arg name="force" type="b" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
+      <arg name="report" type="a{sv}" direction="out"/>
     </method>
     <!-- Writes all of the result (outputs, manifest, log) to FILE, an absolute path, verified; its ending says how: .zip, .tar.gz or
          .tar.zst. An existing file is replaced once the new one is complete. -->

@@ -80,6 +80,17 @@ inf_exit_beside_program (InfExit status)
     }
 }
 
+/* A script that goes on to use the outputs must know. */
+static gboolean
+lacks_copies (GVariant *job)
+{
+  const char *to = "", *copied_to = "";
+
+  g_variant_lookup (job, "to", "&s", &to);
+  g_variant_lookup (job, "copied-to", "&s", &copied_to);
+  return *to && !*copied_to;
+}
+
 /**
  * inf_exit_from_job:
  * @job: a job, as org.infinitygrid.Jobs1 describes it
@@ -98,7 +109,7 @@ inf_exit_from_job (GVariant *job)
   g_variant_lookup (job, "cause", "@a{sv}", &cause);
 
   if (g_str_equal (state, "done"))
-    return INF_EXIT_SUCCESS;
+    return lacks_copies (job) ? INF_EXIT_BESIDE_PROGRAM : INF_EXIT_SUCCESS;
   if (cause && g_variant_lookup (cause, "status", "i", &number))
     return number;
   if (cause && g_variant_lookup (cause, "signal", "i", &number))

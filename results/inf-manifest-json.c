@@ -32,6 +32,16 @@ add_number (JsonBuilder *json, const char *name, gint64 value)
 }
 
 static void
+add_strings (JsonBuilder *json, const char *name, char **values)
+{
+  json_builder_set_member_name (json, name);
+  json_builder_begin_array (json);
+  for (; *values; values++)
+    json_builder_add_string_value (json, *values);
+  json_builder_end_array (json);
+}
+
+static void
 add_job (JsonBuilder *json, const InfManifest *manifest)
 {
   add_string (json, "job", manifest->job_id);
@@ -42,11 +52,8 @@ add_job (JsonBuilder *json, const InfManifest *manifest)
   add_string (json, "program", manifest->program);
   add_string (json, "program-sha256", manifest->program_sha256);
   add_string (json, "program-path", manifest->program_path);
-  json_builder_set_member_name (json, "args");
-  json_builder_begin_array (json);
-  for (char **arg = manifest->args; *arg; arg++)
-    json_builder_add_string_value (json, *arg);
-  json_builder_end_array (json);
+  add_strings (json, "args", manifest->args);
+  add_strings (json, "output-patterns", manifest->output_patterns);
   add_number (json, "nodes", manifest->nodes);
   add_number (json, "slots", manifest->slots);
   add_number (json, "submitted-unix-us", manifest->submitted_unix_us);
@@ -275,9 +282,9 @@ get_array (Reader *reader, const char *name, guint max)
 }
 
 static gboolean
-read_args (Reader *reader, InfManifest *manifest)
+get_strings (Reader *reader, const char *name, char ***values)
 {
-  JsonArray *array = get_array (reader, "args", MAX_ARGS);
+  JsonArray *array = get_array (reader, name, MAX_ARGS);
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
 
   if (!array)
@@ -287,14 +294,14 @@ read_args (Reader *reader, InfManifest *manifest)
       JsonNode *node = json_array_get_element (array, i);
       if (!JSON_NODE_HOLDS_VALUE (node) || json_node_get_value_type (node) != G_TYPE_STRING)
         {
-          g_set_error_literal (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                               "the manifest's arguments are not all text");
+          g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
+                       "the manifest's “%s” are not all text", name);
           return FALSE;
         }
       g_strv_builder_add (args, json_node_get_string (node));
     }
-  g_strfreev (manifest->args);
-  manifest->args = g_strv_builder_end (args);
+  g_strfreev (*values);
+  *values = g_strv_builder_end (args);
   return TRUE;
 }
 
@@ -312,7 +319,9 @@ read_job (Reader *reader, InfManifest *manifest)
       || !get_string (reader, "program", &manifest->program)
       || !get_string_or_null (reader, "program-sha256", &manifest->program_sha256)
       || !get_string_or_null (reader, "program-path", &manifest->program_path)
-      || !read_args (reader, manifest) || !get_number (reader, "nodes", G_MAXINT, &nodes)
+      || !get_strings (reader, "args", &manifest->args)
+      || !get_strings (reader, "output-patterns", &manifest->output_patterns)
+      || !get_number (reader, "nodes", G_MAXINT, &nodes)
       || !get_number (reader, "slots", G_MAXINT, &slots)
       || !get_number (reader, "submitted-unix-us", G_MAXINT64, &manifest->submitted_unix_us)
       || !get_number (reader, "started-unix-us", G_MAXINT64, &manifest->started_unix_us)

@@ -51,6 +51,7 @@ inf_manifest_new (void)
 {
   InfManifest *manifest = g_new0 (InfManifest, 1);
 
+  manifest->output_patterns = g_new0 (char *, 1);
   manifest->args = g_new0 (char *, 1);
   manifest->hosts = g_ptr_array_new_with_free_func (host_free);
   manifest->inputs = g_ptr_array_new_with_free_func (input_free);
@@ -77,6 +78,7 @@ inf_manifest_free (InfManifest *manifest)
   g_ptr_array_unref (manifest->inputs);
   g_ptr_array_unref (manifest->outputs);
   g_ptr_array_unref (manifest->missing);
+  g_strfreev (manifest->output_patterns);
   g_free (manifest);
 }
 

@@ -88,6 +88,7 @@ typedef struct
  * @program_sha256: (nullable): its content in hex
  * @program_path: (nullable): its path in the job's folder; %NULL unless it is the submitter's own
  * @args: (array zero-terminated=1): its arguments
+ * @output_patterns: (array zero-terminated=1): the outputs that were requested; empty for all
  * @nodes: hosts it ran on
  * @slots: slots on each
  * @submitted_unix_us: when it was submitted
@@ -114,6 +115,7 @@ typedef struct
   char *program_sha256;
   char *program_path;
   char **args;
+  char **output_patterns;
   guint nodes;
   guint slots;
   gint64 submitted_unix_us;

@@ -81,13 +81,21 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
   return fd;
 }
 
-/* Whether there is anything of that name. */
+/* Sets @ret_status to that of @path itself, or to all zero if there is no such file.
+ * Returns: FALSE if a parent of @path is a link, a file, or unreadable */
 gboolean
-inf_result_file_exists (int dir_fd, const char *path)
+inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status)
 {
-  struct stat status;
+  const char *base;
+  int parent = open_parent (dir_fd, path, FALSE, &base);
+  gboolean exists = parent >= 0 && fstatat (parent, base, ret_status, AT_SYMLINK_NOFOLLOW) == 0;
+  gboolean is_reachable = exists || errno == ENOENT;
 
-  return fstatat (dir_fd, path, &status, AT_SYMLINK_NOFOLLOW) == 0;
+  if (parent >= 0)
+    close (parent);
+  if (!exists)
+    *ret_status = (struct stat){ 0 };
+  return is_reachable;
 }
 
 static gboolean

@@ -3,13 +3,14 @@
 #include "results/inf-results.h"
 
 #include <glib.h>
+#include <sys/stat.h>
 
 G_BEGIN_DECLS
 
 /* Files below a result's folder, reached component by component without following a link. */
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
-gboolean inf_result_file_exists (int dir_fd, const char *path);
+gboolean inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status);
 gboolean inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd,
                               InfCopy *copy, GError **error);
 InfResultCheck inf_result_file_check_shape (const InfManifestOutput *output, int dir_fd);

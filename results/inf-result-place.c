@@ -16,7 +16,8 @@ is_reserved (const char *path)
          || g_str_equal (path, INF_RESULTS_LOG) || g_str_has_prefix (path, INF_RESULT_PLACE_PREFIX)
          || g_str_has_prefix (path, INF_RESULTS_MANIFEST "/")
          || g_str_has_prefix (path, INF_RESULTS_MANIFEST_HASH "/")
-         || g_str_has_prefix (path, INF_RESULTS_LOG "/");
+         || g_str_has_prefix (path, INF_RESULTS_LOG "/") || g_str_equal (path, INF_RESULTS_BACKUP)
+         || g_str_has_prefix (path, INF_RESULTS_BACKUP "/");
 }
 
 /* Neither has it an output of that path, nor one below it, nor a file where a directory of it would
@@ -61,4 +62,19 @@ inf_result_place_choose (const InfManifest *manifest, const InfManifestHost *hos
   if (is_free (manifest, below))
     return g_steal_pointer (&below);
   return g_strdup_printf (INF_RESULT_PLACE_PREFIX "%s-%s/%s", name, short_id, path);
+}
+
+/**
+ * inf_result_place_get_job_path:
+ * @place: a path that inf_result_place_choose() returned
+ *
+ * Returns: (transfer none): the end of @place that was the file's path in /job
+ */
+const char *
+inf_result_place_get_job_path (const char *place)
+{
+  const char *slash
+      = g_str_has_prefix (place, INF_RESULT_PLACE_PREFIX) ? strchr (place, '/') : NULL;
+
+  return slash ? slash + 1 : place;
 }

@@ -11,5 +11,6 @@ G_BEGIN_DECLS
 
 char *inf_result_place_choose (const InfManifest *manifest, const InfManifestHost *host,
                                const char *path);
+const char *inf_result_place_get_job_path (const char *place);
 
 G_END_DECLS

@@ -1,6 +1,8 @@
 #include "results/inf-results-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-sparse.h"
+#include "grid/job/inf-output-filter.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-place.h"
 
@@ -11,304 +13,430 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* An output with the path that it is to have. The strings are the manifest's. */
+/* Copies a result to a directory of the user's. A host chose the names and the content, so nothing
+ * in an existing directory may change in a way that runs the host's code unasked. docs/results.md
+ * has the rules. */
+
+/* An output with its path in the destination. The strings belong to the manifest. */
 typedef struct
 {
   InfManifestOutput output;
-  const char *kept_path;
-} Exported;
+  const char *result_path;
+  gboolean is_requested;            /* by name, in this export */
+  struct stat existing;             /* what is at the path now; st_mode is 0 for nothing */
+  const InfManifestInput *replaced; /* the input that it replaces, or NULL */
+  gboolean loses_execute;
+} Item;
 
-static gboolean
-check_no_conflict (GPtrArray *outputs, int to_fd, const char *to_dir, GError **error)
+typedef struct
 {
-  for (guint i = 0; i < outputs->len; i++)
-    {
-      const InfManifestOutput *output = outputs->pdata[i];
-      /* a directory that is there is as good as a new one */
-      if (!inf_result_file_exists (to_fd, output->path)
-          || (output->kind == INF_LISTED_DIRECTORY
-              && inf_result_file_check_shape (output, to_fd) == INF_RESULT_VERIFIED))
-        continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "%s/%s exists already; nothing was written, choose another directory or "
-                   "replace what is there",
-                   to_dir, output->path);
-      return FALSE;
-    }
-  return TRUE;
-}
+  InfManifest *manifest;
+  int from_fd;
+  int to_fd;
+  gboolean is_new; /* this export created the directory */
+  gboolean force;
+  InfCopy *copy;
+  InfExportReport *report;
+} Export;
 
-/* No link is followed: what a stranger's machine sends stays below the directory that was named. */
-static gboolean
-check_no_link (GPtrArray *outputs, int to_fd, const char *to_dir, GError **error)
+/* Two jobs that end together must not both see a free name. */
+G_LOCK_DEFINE_STATIC (moving);
+
+static void
+note (Export *export, const Item *item, InfExportNote kind)
 {
-  for (guint i = 0; i < outputs->len; i++)
-    {
-      const char *path = ((const InfManifestOutput *)outputs->pdata[i])->path;
-
-      for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
-        {
-          g_autofree char *directory = g_strndup (path, (gsize)(slash - path));
-          struct stat status;
-
-          if (fstatat (to_fd, directory, &status, AT_SYMLINK_NOFOLLOW) != 0
-              || !S_ISLNK (status.st_mode))
-            continue;
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                       "%s/%s is a link, which outputs don't follow; nothing was written, choose "
-                       "another directory",
-                       to_dir, directory);
-          return FALSE;
-        }
-    }
-  return TRUE;
-}
-
-/* What a stranger's machine calls ".profile" must not become one. */
-static gboolean
-check_hidden (GPtrArray *outputs, int to_fd, GError **error)
-{
-  struct stat to, home;
-
-  if (fstat (to_fd, &to) != 0 || stat (g_get_home_dir (), &home) != 0 || to.st_dev != home.st_dev
-      || to.st_ino != home.st_ino)
-    return TRUE;
-  for (guint i = 0; i < outputs->len; i++)
-    {
-      const InfManifestOutput *output = outputs->pdata[i];
-      if (output->path[0] != '.')
-        continue;
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "the hidden file %s can't go to your home directory itself; nothing was written, "
-          "choose a directory below it",
-          output->path);
-      return FALSE;
-    }
-  return TRUE;
+  g_ptr_array_add (export->report->paths[kind], g_strdup (item->output.path));
 }
 
 static gboolean
-copy_output (const Exported *exported, int from_fd, int to_fd, InfCopy *copy, GError **error)
+has_content (Export *export, const Item *item, const guint8 *sha256, guint64 size_bytes)
 {
-  const InfManifestOutput *output = &exported->output;
+  guint8 found[INF_SHA256_SIZE_BYTES];
+  guint64 found_bytes;
 
-  if (output->kind != INF_LISTED_FILE)
-    return inf_result_file_put (output, -1, to_fd, copy, error);
-  int fd = inf_result_file_open (from_fd, exported->kept_path, error);
+  if (!S_ISREG (item->existing.st_mode) || (guint64)item->existing.st_size != size_bytes)
+    return FALSE;
+  int fd = inf_result_file_open (export->to_fd, item->output.path, NULL);
   if (fd < 0)
     return FALSE;
-  gboolean ok = inf_result_file_put (output, fd, to_fd, copy, error);
+  inf_copy_expect (export->copy, size_bytes);
+  gboolean is_read = inf_sparse_copy (fd, -1, size_bytes, export->copy, found, &found_bytes, NULL);
+  close (fd);
+  return is_read && found_bytes == size_bytes && memcmp (found, sha256, sizeof found) == 0;
+}
+
+static gboolean
+is_identical (Export *export, const Item *item)
+{
+  const InfManifestOutput *output = &item->output;
+
+  return output->kind == INF_LISTED_FILE
+             ? has_content (export, item, output->sha256, output->size_bytes)
+             : inf_result_file_check_shape (output, export->to_fd) == INF_RESULT_VERIFIED;
+}
+
+/* Scripts that are passed to an interpreter need neither "#!" nor execute permission. */
+static gboolean
+has_script_name (const char *path)
+{
+  return g_regex_match_simple ("(\\.(awk|bash|csh|jl|js|ksh|lua|m|mk|php|pl|pm|py|r|rb|sbatch|sh|"
+                               "slurm|tcl|zsh)|(^|/)(gnu)?makefile)$",
+                               path, G_REGEX_CASELESS, 0);
+}
+
+static gboolean
+is_program (Export *export, const Item *item)
+{
+  const char *path = item->output.path;
+  char magic[4] = { 0 };
+
+  if (g_strcmp0 (path, export->manifest->program_path) == 0 || has_script_name (path))
+    return TRUE;
+  if (!S_ISREG (item->existing.st_mode))
+    return FALSE;
+  if (item->existing.st_mode & 0111)
+    return TRUE;
+  int fd = inf_result_file_open (export->to_fd, path, NULL);
+  if (fd < 0)
+    return FALSE;
+  gboolean is_read = read (fd, magic, sizeof magic) > 0;
+  close (fd);
+  return is_read && (memcmp (magic, "#!", 2) == 0 || memcmp (magic, "\177ELF", 4) == 0);
+}
+
+/* Returns: whether @item may take the place of the different file or link that is there */
+static gboolean
+may_overwrite (Export *export, Item *item, gboolean is_named)
+{
+  const InfManifestInput *input = inf_manifest_find_input (export->manifest, item->output.path);
+  gboolean is_forced_by_name = export->force && is_named;
+
+  /* Python recreates its bytecode, so a stale copy is no conflict. */
+  if (g_str_has_suffix (item->output.path, ".pyc") && !is_forced_by_name)
+    return FALSE;
+  if (is_program (export, item) && !is_forced_by_name)
+    {
+      note (export, item, INF_EXPORT_PROTECTED);
+      return FALSE;
+    }
+  if (input && has_content (export, item, input->sha256, input->size_bytes))
+    item->replaced = input;
+  else if (!export->force)
+    note (export, item, INF_EXPORT_CONFLICT);
+  return item->replaced || export->force;
+}
+
+/* Returns: whether @item is to be written; if not, the report has the reason, if it needs one */
+static gboolean
+decide (Export *export, Item *item)
+{
+  InfManifestOutput *output = &item->output;
+  char **patterns = export->manifest->output_patterns;
+  const char *job_path = inf_result_place_get_job_path (item->result_path);
+  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
+  gboolean is_named = item->is_requested || inf_output_filter_names_exactly (patterns, job_path);
+  gboolean is_trusted = export->is_new || is_named;
+  gboolean is_reachable = inf_result_file_stat (export->to_fd, output->path, &item->existing);
+  mode_t mode = item->existing.st_mode;
+
+  if (mode != 0 && is_identical (export, item))
+    return is_trusted && output->is_executable && !(mode & S_IXUSR);
+  if (!is_trusted
+      && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_hidden (patterns, job_path)))
+    {
+      /* Many programs create an empty ~/.config/NAME. */
+      if (!is_directory)
+        note (export, item, INF_EXPORT_WITHHELD);
+      return FALSE;
+    }
+  if (!is_reachable || (mode != 0 && (is_directory || !(S_ISREG (mode) || S_ISLNK (mode)))))
+    {
+      note (export, item, INF_EXPORT_BLOCKED);
+      return FALSE;
+    }
+  item->loses_execute = output->is_executable && !is_trusted;
+  output->is_executable = output->is_executable && is_trusted;
+  return mode == 0 || may_overwrite (export, item, is_named);
+}
+
+static gboolean
+copy_file (const InfManifestOutput *output, int from_dir_fd, const char *from_path, int to_dir_fd,
+           InfCopy *copy, GError **error)
+{
+  if (output->kind != INF_LISTED_FILE)
+    return inf_result_file_put (output, -1, to_dir_fd, copy, error);
+  int fd = inf_result_file_open (from_dir_fd, from_path, error);
+  if (fd < 0)
+    return FALSE;
+  gboolean ok = inf_result_file_put (output, fd, to_dir_fd, copy, error);
   close (fd);
   return ok;
 }
 
-/* Returns: (transfer full) (element-type utf8): the directories that copying is going to make, each
- * before those in it */
-static GPtrArray *
-list_missing (GPtrArray *outputs, int to_fd)
+static gboolean
+copy_to_staging (Export *export, GPtrArray *items, int staging_fd, GError **error)
 {
-  GPtrArray *missing = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
-
-  for (guint i = 0; i < outputs->len; i++)
+  for (guint i = 0; i < items->len; i++)
     {
-      const InfManifestOutput *output = outputs->pdata[i];
-      g_autofree char *path
-          = g_strconcat (output->path, output->kind == INF_LISTED_DIRECTORY ? "/" : NULL, NULL);
-      for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+      const Item *item = items->pdata[i];
+      if (!copy_file (&item->output, export->from_fd, item->result_path, staging_fd, export->copy,
+                      error))
+        return FALSE;
+    }
+  return inf_result_file_sync (staging_fd, items, error);
+}
+
+/* Saves the inputs that are about to be replaced in the result. */
+static gboolean
+back_up_inputs (Export *export, GPtrArray *items, GError **error)
+{
+  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) backups = g_ptr_array_new_with_free_func (g_free);
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const Item *item = items->pdata[i];
+
+      if (!item->replaced)
+        continue;
+      InfManifestOutput *backup = g_new0 (InfManifestOutput, 1);
+      backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
+      backup->size_bytes = item->replaced->size_bytes;
+      memcpy (backup->sha256, item->replaced->sha256, sizeof backup->sha256);
+      g_ptr_array_add (paths, backup->path);
+      g_ptr_array_add (backups, backup);
+      inf_copy_expect (export->copy, backup->size_bytes);
+      if (!copy_file (backup, export->to_fd, item->output.path, export->from_fd, export->copy,
+                      error))
         {
-          char *directory = g_strndup (path, (gsize)(slash - path));
-          if (inf_result_file_exists (to_fd, directory) || g_hash_table_contains (seen, directory))
-            {
-              g_free (directory);
-              continue;
-            }
-          g_hash_table_add (seen, directory);
-          g_ptr_array_add (missing, directory);
+          g_prefix_error (error, "cannot save the old version of an input: ");
+          return FALSE;
         }
     }
-  return missing;
+  return inf_result_file_sync (export->from_fd, backups, error);
 }
 
-/* As far as nobody has put something else there. */
+/* Copying may have taken minutes, in which the user or another job may have written the file. */
+static gboolean
+has_changed (Export *export, const Item *item)
+{
+  const struct stat *before = &item->existing;
+  struct stat now;
+
+  inf_result_file_stat (export->to_fd, item->output.path, &now);
+  return now.st_mode != before->st_mode || now.st_ino != before->st_ino
+         || now.st_size != before->st_size || now.st_mtim.tv_sec != before->st_mtim.tv_sec
+         || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
+}
+
 static void
-take_back (GPtrArray *outputs, guint n_moved, GPtrArray *made, int to_fd)
+move_into_place (Export *export, Item *item, int staging_fd)
 {
-  for (guint i = 0; i < n_moved; i++)
-    unlinkat (to_fd, ((const InfManifestOutput *)outputs->pdata[i])->path, 0);
-  for (guint i = made->len; i > 0; i--)
-    unlinkat (to_fd, made->pdata[i - 1], AT_REMOVEDIR);
+  const InfManifestOutput *output = &item->output;
+  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
+  g_autoptr (GError) error = NULL;
+
+  if (!is_directory && !export->force && has_changed (export, item))
+    {
+      inf_result_file_stat (export->to_fd, output->path, &item->existing);
+      if (!is_identical (export, item))
+        note (export, item, INF_EXPORT_CONFLICT);
+    }
+  else if (is_directory ? inf_result_file_put (output, -1, export->to_fd, NULL, &error)
+                        : inf_result_file_move (staging_fd, export->to_fd, output->path, &error))
+    {
+      if (item->replaced)
+        note (export, item, INF_EXPORT_REPLACED);
+      if (item->loses_execute)
+        note (export, item, INF_EXPORT_NOT_EXECUTABLE);
+    }
+  else
+    {
+      note (export, item, INF_EXPORT_FAILED);
+      if (!export->report->error)
+        export->report->error = g_steal_pointer (&error);
+    }
 }
 
-/* Copies them to a folder beside their places, of which nothing stays whatever happens. */
+/* No file appears before all are verified and on disk, in a staging directory next to them. */
 static gboolean
-copy_aside (GPtrArray *outputs, int from_fd, int aside_fd, InfCopy *copy, GError **error)
-{
-  for (guint i = 0; i < outputs->len; i++)
-    if (!copy_output (outputs->pdata[i], from_fd, aside_fd, copy, error))
-      return FALSE;
-  return inf_result_file_sync (aside_fd, outputs, error);
-}
-
-/* They appear only once the disk has all of them. What replaces nothing is taken back when not all
- * can be put in their places. */
-static gboolean
-copy_outputs (GPtrArray *outputs, int from_fd, int to_fd, gboolean replace, InfCopy *copy,
-              GError **error)
+write_items (Export *export, GPtrArray *items, GError **error)
 {
   static gint counter = 0;
-  g_autofree char *aside
+  g_autofree char *staging
       = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
-  int aside_fd = mkdirat (to_fd, aside, 0700) == 0
-                     ? openat (to_fd, aside, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-                     : -1;
-  g_autoptr (GPtrArray) made = list_missing (outputs, to_fd);
-  guint64 total_bytes = 0;
-  guint n_moved = 0;
+  int staging_fd
+      = mkdirat (export->to_fd, staging, 0700) == 0
+            ? openat (export->to_fd, staging, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+            : -1;
 
-  if (aside_fd < 0)
+  if (staging_fd < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't write: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write to %s: %s",
+                   export->report->directory, g_strerror (errno));
       return FALSE;
     }
-  for (guint i = 0; i < outputs->len; i++)
-    total_bytes += ((const InfManifestOutput *)outputs->pdata[i])->size_bytes;
-  inf_copy_expect (copy, total_bytes);
-  gboolean ok = copy_aside (outputs, from_fd, aside_fd, copy, error);
-  while (ok && n_moved < outputs->len)
-    {
-      const InfManifestOutput *output = outputs->pdata[n_moved];
-      ok = output->kind == INF_LISTED_DIRECTORY
-               ? inf_result_file_put (output, -1, to_fd, NULL, error)
-               : inf_result_file_move (aside_fd, to_fd, output->path, error);
-      n_moved += ok;
-    }
-  if (!ok && !replace)
-    take_back (outputs, n_moved, made, to_fd);
-  close (aside_fd);
-  inf_result_file_remove_tree (to_fd, aside, NULL);
+  gboolean ok
+      = copy_to_staging (export, items, staging_fd, error) && back_up_inputs (export, items, error);
+  G_LOCK (moving);
+  for (guint i = 0; ok && i < items->len; i++)
+    move_into_place (export, items->pdata[i], staging_fd);
+  G_UNLOCK (moving);
+  close (staging_fd);
+  inf_result_file_remove_tree (export->to_fd, staging, NULL);
   return ok;
-}
-
-static void
-add_exported (gpointer data, gpointer outputs)
-{
-  const InfManifestOutput *output = data;
-  Exported exported = { *output, output->path };
-
-  g_ptr_array_add (outputs, g_memdup2 (&exported, sizeof exported));
 }
 
 /* A program's "log.txt" makes way for Infinity's in the result's folder, but need not elsewhere.
  * Those of several hosts stay apart. */
 static void
-restore_name (GPtrArray *outputs, const char *name)
+restore_name (GPtrArray *items, const char *name)
 {
   InfManifestOutput *found = NULL;
 
-  for (guint i = 0; i < outputs->len; i++)
+  for (guint i = 0; i < items->len; i++)
     {
-      InfManifestOutput *output = outputs->pdata[i];
-      const char *slash = strchr (output->path, '/');
+      InfManifestOutput *output = items->pdata[i];
 
-      if (output->kind != INF_LISTED_FILE || !slash || !g_str_equal (slash + 1, name)
-          || !g_str_has_prefix (output->path, INF_RESULT_PLACE_PREFIX))
+      if (output->kind != INF_LISTED_FILE
+          || !g_str_equal (inf_result_place_get_job_path (output->path), name))
         continue;
       if (found)
         return;
       found = output;
     }
   if (found)
-    found->path = strchr (found->path, '/') + 1;
+    found->path = (char *)inf_result_place_get_job_path (found->path);
 }
 
-/* Returns: (transfer full) (element-type Exported): the outputs of these names, all of them for
- * %NULL */
+/* Returns: (transfer full) (element-type Item): one for each output */
 static GPtrArray *
-choose_outputs (const InfManifest *manifest, const char *const *names, GError **error)
+list_items (const InfManifest *manifest)
 {
-  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
+  GPtrArray *items = g_ptr_array_new_with_free_func (g_free);
 
-  if (!names)
+  for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      g_ptr_array_foreach (manifest->outputs, add_exported, outputs);
-      restore_name (outputs, INF_RESULTS_LOG);
-      restore_name (outputs, INF_RESULTS_MANIFEST);
-      restore_name (outputs, INF_RESULTS_MANIFEST_HASH);
-      return g_steal_pointer (&outputs);
+      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const Item item = { .output = *output, .result_path = output->path };
+
+      g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
+    }
+  restore_name (items, INF_RESULTS_LOG);
+  restore_name (items, INF_RESULTS_MANIFEST);
+  restore_name (items, INF_RESULTS_MANIFEST_HASH);
+  return items;
+}
+
+static gboolean
+mark_requested (GPtrArray *items, const char *result, const char *const *names, GError **error)
+{
+  g_autoptr (GHashTable) by_path = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      Item *item = items->pdata[i];
+      g_hash_table_insert (by_path, item->output.path, item);
+      g_hash_table_insert (by_path, (char *)item->result_path, item);
     }
   for (; *names; names++)
     {
-      const InfManifestOutput *output = inf_manifest_find_output (manifest, *names);
-      if (!output)
+      Item *item = g_hash_table_lookup (by_path, *names);
+      if (!item)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result %s has no output “%s”",
-                       manifest->job_name, *names);
-          return NULL;
+                       result, *names);
+          return FALSE;
         }
-      add_exported ((gpointer)output, outputs);
+      item->is_requested = TRUE;
     }
-  if (outputs->len > 0)
-    return g_steal_pointer (&outputs);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "no output was named");
-  return NULL;
+  return TRUE;
 }
 
-static int
-open_export_dir (const char *to_dir, GError **error)
+static gboolean
+open_destination (Export *export, const char *to_dir, GError **error)
 {
-  int fd = -1;
+  g_autofree char *path = g_canonicalize_filename (to_dir, NULL);
+  g_autofree char *parent = g_path_get_dirname (path);
 
-  if (g_mkdir_with_parents (to_dir, 0777) == 0)
-    fd = open (to_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0)
+  if (g_mkdir_with_parents (parent, 0777) == 0)
     {
-      int saved = errno;
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't use the directory %s: %s", to_dir,
-                   g_strerror (saved));
+      export->is_new = g_mkdir (path, 0777) == 0;
+      if (export->is_new || errno == EEXIST)
+        export->to_fd = open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
-  return fd;
+  if (export->to_fd >= 0)
+    return TRUE;
+  int saved = errno;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot use the directory %s: %s", to_dir,
+               g_strerror (saved));
+  return FALSE;
+}
+
+static gboolean
+run_export (Export *export, const char *const *outputs, GError **error)
+{
+  InfExportReport *report = export->report;
+  g_autoptr (GPtrArray) items = list_items (export->manifest);
+  g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
+
+  report->is_partial = outputs && outputs[0];
+  if ((report->is_partial && !mark_requested (items, report->name, outputs, error))
+      || !open_destination (export, report->directory, error))
+    return FALSE;
+  for (guint i = 0; i < items->len; i++)
+    {
+      Item *item = items->pdata[i];
+      if ((report->is_partial && !item->is_requested) || !decide (export, item))
+        continue;
+      g_ptr_array_add (to_write, item);
+      inf_copy_expect (export->copy, item->output.size_bytes);
+    }
+  /* A comparison that was cancelled looks like a conflict. */
+  gboolean ok = inf_copy_advance (export->copy, 0, error)
+                && (to_write->len == 0 || write_items (export, to_write, error));
+  close (export->to_fd);
+  if (!ok && export->is_new)
+    g_rmdir (report->directory);
+  return ok;
 }
 
 /**
  * inf_results_export:
- * @results: results
  * @name: a job's name
- * @outputs: (nullable) (array zero-terminated=1): which, by their relative names; %NULL for all
- * @to_dir: a directory, made when it does not exist
- * @replace: whether files there that have an output's name are replaced
- * @copy: (nullable): told how far it is
- * @error: #INF_ERROR_EXISTS when one is there and may not be; #INF_ERROR_NOT_FOUND when there is no
- *   such output; #INF_ERROR_CORRUPT when an output was changed since the job; #INF_ERROR_INVALID;
- *   #INF_ERROR_CANCELLED by @copy; as inf_results_load()
+ * @outputs: (nullable) (array zero-terminated=1): relative paths; %NULL or empty for all. Naming an
+ *   output here allows it to be hidden, a symbolic link or executable
+ * @to_dir: a directory, created if it does not exist
+ * @force: whether to overwrite files that differ. Programs and scripts must also be named
+ * @copy: (nullable): receives the progress
+ * @error: #INF_ERROR_NOT_FOUND for an unknown output; #INF_ERROR_CORRUPT if an output has changed
+ *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED; as inf_results_load()
  *
- * Copies outputs, verified once more. Each file appears whole or not at all; unless they @replace
- * others, all of them do or none.
+ * Copies and verifies all outputs that don't conflict with existing files. Follows no symbolic link
+ * below @to_dir. Blocks. On error, no output was written.
  *
- * Returns: whether all of them are in @to_dir
+ * Returns: (transfer full) (nullable): what was replaced or left out
  */
-gboolean
+InfExportReport *
 inf_results_export (InfResults *results, const char *name, const char *const *outputs,
-                    const char *to_dir, gboolean replace, InfCopy *copy, GError **error)
+                    const char *to_dir, gboolean force, InfCopy *copy, GError **error)
 {
   int from_fd = inf_results_open_folder (results, name, error);
-  g_autoptr (InfManifest) manifest
-      = from_fd >= 0 ? inf_results_load_from (from_fd, NULL, error) : NULL;
-  g_autoptr (GPtrArray) chosen = manifest ? choose_outputs (manifest, outputs, error) : NULL;
-  gboolean is_new = !g_file_test (to_dir, G_FILE_TEST_EXISTS);
-  int to_fd = chosen ? open_export_dir (to_dir, error) : -1;
-  gboolean ok = to_fd >= 0 && check_hidden (chosen, to_fd, error)
-                && check_no_link (chosen, to_fd, to_dir, error)
-                && (replace || check_no_conflict (chosen, to_fd, to_dir, error))
-                && copy_outputs (chosen, from_fd, to_fd, replace, copy, error);
 
-  if (from_fd >= 0)
-    close (from_fd);
-  if (to_fd >= 0)
-    close (to_fd);
-  /* when it is empty */
-  if (!ok && is_new)
-    g_rmdir (to_dir);
-  return ok;
+  if (from_fd < 0)
+    return NULL;
+  g_autofree char *folder = inf_results_get_path (results, name);
+  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+  g_autoptr (InfManifest) manifest = inf_results_load_from (from_fd, NULL, error);
+  g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
+  Export export = { .manifest = manifest,
+                    .from_fd = from_fd,
+                    .to_fd = -1,
+                    .force = force,
+                    .copy = copy,
+                    .report = report };
+  gboolean ok = manifest && run_export (&export, outputs, error);
+
+  close (from_fd);
+  return ok ? g_steal_pointer (&report) : NULL;
 }

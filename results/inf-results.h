@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "results/inf-export-report.h"
 #include "results/inf-manifest.h"
 
 #include <glib.h>
@@ -12,6 +13,7 @@ G_BEGIN_DECLS
 #define INF_RESULTS_MANIFEST "manifest.json"
 #define INF_RESULTS_MANIFEST_HASH "manifest.sha256"
 #define INF_RESULTS_LOG "log.txt"
+#define INF_RESULTS_BACKUP "replaced-inputs"
 
 typedef struct _InfResults InfResults;
 
@@ -60,8 +62,9 @@ InfManifest *inf_results_load (InfResults *results, const char *name, GError **e
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
 int inf_results_open_output (InfResults *results, const char *name, const char *path,
                              guint64 *ret_size_bytes, GError **error);
-gboolean inf_results_export (InfResults *results, const char *name, const char *const *outputs,
-                             const char *to_dir, gboolean replace, InfCopy *copy, GError **error);
+InfExportReport *inf_results_export (InfResults *results, const char *name,
+                                     const char *const *outputs, const char *to_dir, gboolean force,
+                                     InfCopy *copy, GError **error);
 gboolean inf_results_archive (InfResults *results, const char *name, const char *file,
                               InfCopy *copy, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);

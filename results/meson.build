@@ -1,6 +1,8 @@
 results_lib = static_library('inf-results',
+  'inf-export-report.c',
   'inf-manifest.c',
   'inf-manifest-json.c',
+  'inf-result-notice.c',
   'inf-result-place.c',
   'inf-result-file.c',
   'inf-results.c',

@@ -347,6 +347,7 @@ wait_for_job (InfClient *client, const char *name, GError **error)
   g_autoptr (InfJobWatch) watch
       = inf_job_watch_new (client, inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
   g_autoptr (GVariant) job = NULL;
+  const char *notice;
 
   if (!watch || !inf_job_watch_attach (watch, name, error))
     return INF_EXIT_FAILURE;
@@ -362,6 +363,8 @@ wait_for_job (InfClient *client, const char *name, GError **error)
       g_autofree char *text = inf_job_report_end (job);
       inf_terminal_message ("%s", text);
     }
+  else if (g_variant_lookup (job, "notice", "&s", &notice) && *notice)
+    inf_terminal_message ("%s", notice);
   return inf_exit_from_job (job);
 }
 
@@ -403,7 +406,8 @@ static const GOptionEntry get_options[] = {
 };
 static const GOptionEntry wait_options[] = {
   INF_JSON_ENTRY,
-  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Say nothing", NULL },
+  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
+    "Print only warnings about the outputs", NULL },
   G_OPTION_ENTRY_NULL,
 };
 

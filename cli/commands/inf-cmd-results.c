@@ -9,6 +9,7 @@
 
 static gboolean opt_verify;
 static gboolean opt_export;
+static gboolean opt_force;
 static char *opt_to;
 static char *opt_archive;
 
@@ -113,6 +114,16 @@ make_missing_rows (GVariant *result)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
+/* @dictionary: a result, or the report of an export */
+static void
+print_notice (GVariant *dictionary)
+{
+  const char *notice;
+
+  if (g_variant_lookup (dictionary, "notice", "&s", &notice) && *notice)
+    inf_terminal_message ("%s", notice);
+}
+
 static int
 show_result (InfDBusResults1 *results, const char *name, GError **error)
 {
@@ -122,6 +133,7 @@ show_result (InfDBusResults1 *results, const char *name, GError **error)
     return INF_EXIT_FAILURE;
   if (inf_list_options.is_json)
     return inf_list_print_record (record_columns, result);
+  print_notice (result);
   rows = make_output_rows (result);
   missing = make_missing_rows (result);
   if (!inf_list_options.is_quiet)
@@ -190,15 +202,19 @@ export_files (InfClient *client, InfDBusResults1 *results, const char *name, cha
               GError **error)
 {
   g_autofree char *directory = g_canonicalize_filename (opt_to, NULL);
-  GVariant *values = files[0] ? g_variant_new ("(s^asss)", name, files, directory, INF_COPY_ID)
-                              : g_variant_new ("(sss)", name, directory, INF_COPY_ID);
-  g_autoptr (GVariant) answer = inf_copy_call (client, results, files[0] ? "ExportSome" : "Export",
-                                               values, !inf_list_options.is_quiet, error);
+  GVariant *values = g_variant_new ("(s^assbs)", name, files, directory, opt_force, INF_COPY_ID);
+  g_autoptr (GVariant) answer
+      = inf_copy_call (client, results, "Export", values, !inf_list_options.is_quiet, error);
+  gboolean is_complete = FALSE;
 
   if (!answer)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("The files of “%s” are in %s.", name, directory);
-  return INF_EXIT_SUCCESS;
+  g_autoptr (GVariant) report = g_variant_get_child_value (answer, 0);
+  g_variant_lookup (report, "complete", "b", &is_complete);
+  if (is_complete)
+    inf_terminal_message ("The files of “%s” are in %s.", name, directory);
+  print_notice (report);
+  return is_complete ? INF_EXIT_SUCCESS : INF_EXIT_BESIDE_PROGRAM;
 }
 
 static int
@@ -220,14 +236,14 @@ check_options (char **arguments, GError **error)
 {
   const char *problem = NULL;
 
-  if (opt_verify + opt_export + (opt_archive != NULL) > 1)
-    problem = "--verify, --export and --archive exclude each other";
-  else if ((opt_verify || opt_export || opt_archive) && !arguments[0])
+  if (opt_verify + (opt_to != NULL) + (opt_archive != NULL) > 1)
+    problem = "--verify, --to and --archive exclude each other";
+  else if ((opt_verify || opt_to || opt_archive) && !arguments[0])
     problem = "which result? “infinity results” lists them";
-  else if (opt_export != (opt_to != NULL))
-    problem = "--export and --to need each other";
-  else if (!opt_export && arguments[0] && arguments[1])
-    problem = "only --export takes the names of files";
+  else if ((opt_export || opt_force) && !opt_to)
+    problem = "--export and --force need --to";
+  else if (!opt_to && arguments[0] && arguments[1])
+    problem = "only --to takes the names of files";
   if (problem)
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, problem);
   return problem == NULL;
@@ -288,7 +304,7 @@ run_results (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (opt_verify)
     return verify (results, name, error);
-  if (opt_export)
+  if (opt_to)
     return export_files (client, results, name, arguments + 1, error);
   if (opt_archive)
     return make_archive (client, results, name, error);
@@ -314,8 +330,10 @@ run_rm (char **arguments, GError **error)
 static const GOptionEntry options[] = {
   INF_LIST_ENTRIES,
   { "verify", 0, 0, G_OPTION_ARG_NONE, &opt_verify, "Hash every file of the result again", NULL },
-  { "export", 0, 0, G_OPTION_ARG_NONE, &opt_export, "Copy the files of the result", NULL },
-  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Where --export copies to", "DIR" },
+  { "export", 0, 0, G_OPTION_ARG_NONE, &opt_export,
+    "Copy the files of the result (implied by --to)", NULL },
+  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Copy the files of the result to DIR", "DIR" },
+  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Overwrite files in DIR that differ", NULL },
   { "archive", 0, 0, G_OPTION_ARG_FILENAME, &opt_archive,
     "Put all of the result into one file, .zip, .tar.gz or .tar.zst", "FILE" },
   G_OPTION_ENTRY_NULL,
@@ -326,9 +344,11 @@ const InfCommand inf_commands_results[] = {
     .arguments = "[NAME [FILE…]]",
     .summary = "List what jobs left behind, or show, verify, export or archive one result",
     .details
-    = "With --verify the exit status is 1 when a file is missing or has changed. --export "
-      "copies all\nfiles, or those that are named. Ctrl+C cancels an export or an archive, and "
-      "leaves nothing of it.",
+    = "With --verify the exit status is 1 when a file is missing or has changed.\n\n"
+      "--to copies all files, or those that are named; the exit status is 125 if some conflict.\n"
+      "An existing directory gets a hidden file, link or execute permission only for a named "
+      "FILE.\n"
+      "Ctrl+C cancels a copy or an archive, and leaves nothing of it.",
     .options = options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,

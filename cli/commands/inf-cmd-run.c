@@ -219,15 +219,6 @@ choose_flags (void)
   return flags;
 }
 
-/* A script that goes on with the outputs must know. */
-static gboolean
-lacks_copies (GVariant *job)
-{
-  const char *copied_to;
-
-  return opt.to && g_variant_lookup (job, "copied-to", "&s", &copied_to) && !*copied_to;
-}
-
 static int
 report_job (InfJobWatch *watch, GVariant *job)
 {
@@ -246,8 +237,6 @@ report_job (InfJobWatch *watch, GVariant *job)
       g_autofree char *text = inf_job_report_end (job);
       inf_terminal_message ("%s", text);
     }
-  if (g_str_equal (state, "done") && lacks_copies (job))
-    return INF_EXIT_BESIDE_PROGRAM;
   /* what a shell says of a program that a signal ended */
   return number && !g_str_equal (state, "done") ? 128 + number : inf_exit_from_job (job);
 }

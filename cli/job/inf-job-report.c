@@ -40,6 +40,15 @@ format_elapsed (GVariant *row)
 }
 
 static char *
+format_notice (GVariant *row)
+{
+  const char *notice = "";
+
+  g_variant_lookup (row, "notice", "&s", &notice);
+  return *notice ? g_strdelimit (g_strdup (notice), "\n", ' ') : NULL;
+}
+
+static char *
 format_exit_status (GVariant *row)
 {
   gint32 status = -1;
@@ -97,7 +106,7 @@ const InfColumn inf_job_record_columns[] = {
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format = format_elapsed },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
-  { "notice", "Notice", INF_CELL_TEXT },
+  { "notice", "Notice", INF_CELL_TEXT, .format = format_notice },
   { NULL },
 };
 
@@ -201,7 +210,7 @@ append_result (GString *text, GVariant *job)
   const char *copied_to = lookup_text (job, "copied-to");
   gboolean has_files = has_outputs (path);
   g_autofree char *result = inf_text_make_safe (*copied_to && has_files ? copied_to : path);
-  g_autofree char *notice = inf_text_make_safe (lookup_text (job, "notice"));
+  const char *notice = lookup_text (job, "notice");
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
   g_autofree char *unkept = inf_text_make_safe (lookup_text (job, "unkept"));
   g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
@@ -219,7 +228,7 @@ append_result (GString *text, GVariant *job)
   else if (*result)
     g_string_append_printf (text, "\nNo files came home; what it printed is in %s", result);
   if (*notice)
-    g_string_append_printf (text, "\nBut %s", notice);
+    g_string_append_printf (text, "\n%s", notice);
 }
 
 /**
@@ -227,7 +236,7 @@ append_result (GString *text, GVariant *job)
  * @job: a job in a final state
  *
  * Returns: (transfer full): what became of it, what it found, what it cost and where its outputs
- *   are, in one to four lines
+ *   are, followed by its notice
  */
 char *
 inf_job_report_end (GVariant *job)

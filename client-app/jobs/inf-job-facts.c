@@ -26,6 +26,7 @@ inf_job_facts_init (InfJobFacts *facts)
   facts->summary = g_strdup ("");
   facts->result = g_strdup ("");
   facts->unkept = g_strdup ("");
+  facts->notice = g_strdup ("");
   facts->hosts = g_new0 (char *, 1);
   facts->host_spent = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
@@ -44,6 +45,7 @@ inf_job_facts_clear (InfJobFacts *facts)
   g_free (facts->summary);
   g_free (facts->result);
   g_free (facts->unkept);
+  g_free (facts->notice);
   g_strfreev (facts->hosts);
   g_hash_table_unref (facts->host_spent);
 }
@@ -113,6 +115,7 @@ static const Field fields[] = {
   FIELD ("summary", "s", summary),
   FIELD ("result", "s", result),
   FIELD ("unkept", "s", unkept),
+  FIELD ("notice", "s", notice),
   FIELD ("progress", "d", progress),
   FIELD ("exit-status", "i", exit_status),
   FIELD ("nodes", "u", nodes),

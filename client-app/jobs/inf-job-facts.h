@@ -36,6 +36,7 @@ typedef enum
  * @cause: (nullable): the same for inf_cause_words()
  * @unkept: why the result of a job that is over can't be written, in infinityd's words; ""
  * otherwise
+ * @notice: warnings about its outputs from infinityd, one per line; "" for none
  * @progress: 0 to 1, negative unknown
  * @exit_status: of the program, -1 before
  * @hosts: names, rank 0's first
@@ -60,6 +61,7 @@ typedef struct
   char *summary;
   char *result;
   char *unkept;
+  char *notice;
   double progress;
   gint32 exit_status;
   guint32 nodes;

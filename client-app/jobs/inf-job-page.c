@@ -49,6 +49,7 @@ struct _InfJobPage
   GtkWidget *advice;
   GtkLabel *why;
   GtkLabel *remedy;
+  GtkLabel *notice;
   GtkWidget *keep;
   GtkProgressBar *progress;
   GtkLabel *advance;
@@ -132,8 +133,9 @@ show_advice (InfJobPage *self, const InfJobFacts *facts)
   g_autofree char *reason = inf_job_words_reason (facts);
   g_autofree char *remedy = inf_job_words_remedy (facts);
 
-  gtk_widget_set_visible (self->advice, failure || is_waiting || can_keep);
+  gtk_widget_set_visible (self->advice, failure || is_waiting || can_keep || *facts->notice);
   gtk_widget_set_visible (self->keep, can_keep);
+  say (self->notice, g_strdup (facts->notice));
   say (self->why, g_strdup (failure ? failure : reason));
   say (self->remedy, g_strdup (remedy       ? remedy
                                : is_waiting ? _ ("It starts by itself as soon as it can.")
@@ -377,6 +379,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, advice);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, why);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, remedy);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, notice);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, keep);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, progress);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, advance);

@@ -14,6 +14,7 @@ struct _InfResultItem
   char *job;
   char *program;
   char *directory;
+  char *notice;
   gint64 finished_unix;
   gboolean is_complete;
   guint64 n_missing;
@@ -40,6 +41,7 @@ inf_result_item_finalize (GObject *object)
   g_free (self->job);
   g_free (self->program);
   g_free (self->directory);
+  g_free (self->notice);
   g_free (self->missing);
   g_object_unref (self->outputs);
   G_OBJECT_CLASS (inf_result_item_parent_class)->finalize (object);
@@ -105,6 +107,13 @@ gboolean
 inf_result_item_is_complete (InfResultItem *self)
 {
   return self->is_complete;
+}
+
+/* Returns: a warning from infinityd about the output patterns, or "" */
+const char *
+inf_result_item_get_notice (InfResultItem *self)
+{
+  return self->notice;
 }
 
 /* How many files of the job did not come here.
@@ -191,6 +200,7 @@ inf_result_item_update (InfResultItem *self, GVariant *result)
   take_string (result, "job", &self->job);
   take_string (result, "program", &self->program);
   take_string (result, "directory", &self->directory);
+  take_string (result, "notice", &self->notice);
   self->finished_unix = 0;
   self->is_complete = FALSE;
   g_variant_lookup (result, "finished-unix", "x", &self->finished_unix);

@@ -16,6 +16,7 @@ const char *inf_result_item_get_name (InfResultItem *self);
 const char *inf_result_item_get_job (InfResultItem *self);
 const char *inf_result_item_get_program (InfResultItem *self);
 const char *inf_result_item_get_directory (InfResultItem *self);
+const char *inf_result_item_get_notice (InfResultItem *self);
 gint64 inf_result_item_get_finished_unix (InfResultItem *self);
 gboolean inf_result_item_is_complete (InfResultItem *self);
 guint64 inf_result_item_get_missing (InfResultItem *self, const char **ret_first);

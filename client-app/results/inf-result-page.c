@@ -29,6 +29,7 @@ struct _InfResultPage
   GtkLabel *name;
   GtkLabel *facts;
   GtkLabel *incomplete;
+  GtkLabel *notice;
   GtkLabel *verdict;
   GtkWidget *busy;
   GtkLabel *saved;
@@ -100,6 +101,8 @@ show_result (InfResultPage *self)
   gtk_label_set_text (self->verdict, verdict);
   gtk_label_set_text (self->incomplete, incomplete);
   gtk_widget_set_visible (GTK_WIDGET (self->incomplete), !inf_result_item_is_complete (self->item));
+  gtk_label_set_text (self->notice, inf_result_item_get_notice (self->item));
+  gtk_widget_set_visible (GTK_WIDGET (self->notice), *inf_result_item_get_notice (self->item));
   gtk_widget_set_visible (self->files, marks->len > 0);
   update_actions (self);
 }
@@ -205,7 +208,7 @@ on_save_done (gpointer owner, const char *place, GError *error)
   gtk_widget_set_visible (self->busy, FALSE);
   if (inf_error_is_cancelled (error))
     say (self, _ ("Cancelled. Nothing was saved."));
-  else
+  else if (message || error)
     say (self, message ? message : error->message);
 }
 
@@ -416,6 +419,7 @@ inf_result_page_class_init (InfResultPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, name);
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, facts);
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, incomplete);
+  gtk_widget_class_bind_template_child (widget_class, InfResultPage, notice);
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, verdict);
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, busy);
   gtk_widget_class_bind_template_child (widget_class, InfResultPage, saved);

@@ -1,6 +1,7 @@
 #include "client-app/results/inf-result-save.h"
 
 #include "client-app/results/inf-result-words.h"
+#include "widgets/inf-question.h"
 
 #include <glib/gi18n.h>
 
@@ -43,13 +44,54 @@ saving_free (Saving *saving)
   g_free (saving);
 }
 
+static void export_outputs (Saving *saving, gboolean force);
+
+static void
+on_replace (AdwMessageDialog *dialog, const char *response, gpointer user_data)
+{
+  Saving *saving = g_object_steal_data (G_OBJECT (dialog), "saving");
+
+  if (saving)
+    export_outputs (saving, TRUE);
+}
+
+/* @saving: (transfer full) */
+static void
+show_report (Saving *saving, GtkWindow *window, GVariant *report, const char *text)
+{
+  g_autofree const char **conflicts = NULL;
+  gboolean is_complete = FALSE;
+
+  g_variant_lookup (report, "complete", "b", &is_complete);
+  g_variant_lookup (report, "conflicts", "^a&s", &conflicts);
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (
+      window, is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"), text));
+  adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
+  adw_message_dialog_set_default_response (dialog, "close");
+  if (conflicts && conflicts[0])
+    {
+      adw_message_dialog_add_response (dialog, "replace", _ ("_Replace"));
+      adw_message_dialog_set_response_appearance (dialog, "replace", ADW_RESPONSE_DESTRUCTIVE);
+    }
+  g_object_set_data_full (G_OBJECT (dialog), "saving", saving, (GDestroyNotify)saving_free);
+  g_signal_connect (dialog, "response::replace", G_CALLBACK (on_replace), NULL);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
 static void
 on_saved (InfCopying *copying, GVariant *answer, GError *error, gpointer user_data)
 {
   Saving *saving = user_data;
+  GtkRoot *root = gtk_widget_get_root (saving->owner);
+  g_autoptr (GVariant) report
+      = answer && g_variant_n_children (answer) > 0 ? g_variant_get_child_value (answer, 0) : NULL;
+  g_autofree char *text = report ? inf_result_words_export (report) : NULL;
 
-  saving->done (saving->owner, answer ? saving->place : NULL, error);
-  saving_free (saving);
+  saving->done (saving->owner, answer && !text ? saving->place : NULL, error);
+  if (text && root)
+    show_report (saving, GTK_WINDOW (root), report, text);
+  else
+    saving_free (saving);
 }
 
 /* @arguments: (transfer floating): of @method */
@@ -68,23 +110,27 @@ call (Saving *saving, InfCopying *copying, const char *method, GVariant *argumen
   inf_copying_begin (copying, results, method, owned, on_saved, saving);
 }
 
+/* Takes @saving. */
+static void
+export_outputs (Saving *saving, gboolean force)
+{
+  static const char *const all[] = { NULL };
+  g_autoptr (InfCopying) copying = inf_copying_new (saving->service);
+
+  call (saving, copying, "Export",
+        g_variant_new ("(s^assbs)", saving->result,
+                       saving->outputs ? (const char *const *)saving->outputs : all, saving->place,
+                       force, inf_copying_get_id (copying)));
+}
+
 /* Takes @saving. All of a result goes to a folder of its name, so that it mixes with nothing. */
 static void
 save_outputs (Saving *saving, const char *directory)
 {
   g_autofree char *folder = inf_result_words_archive_name (saving->result, "");
-  g_autoptr (InfCopying) copying = inf_copying_new (saving->service);
-  const char *id = inf_copying_get_id (copying);
 
-  if (saving->outputs)
-    {
-      saving->place = g_strdup (directory);
-      call (saving, copying, "ExportSome",
-            g_variant_new ("(s^asss)", saving->result, saving->outputs, directory, id));
-      return;
-    }
-  saving->place = g_build_filename (directory, folder, NULL);
-  call (saving, copying, "Export", g_variant_new ("(sss)", saving->result, saving->place, id));
+  saving->place = g_build_filename (directory, saving->outputs ? NULL : folder, NULL);
+  export_outputs (saving, FALSE);
 }
 
 static void

@@ -12,7 +12,8 @@ G_BEGIN_DECLS
  * @place: (nullable): the file or folder where it is now
  * @error: (nullable): why it is not there; %INF_ERROR_CANCELLED when that was wanted
  *
- * Not called when the person changes their mind.
+ * Both are %NULL if a dialog reports the outcome. Called again if the person chooses to overwrite
+ * files. Not called when the person changes their mind.
  */
 typedef void (*InfResultSaveDone) (gpointer owner, const char *place, GError *error);
 

@@ -105,6 +105,53 @@ inf_result_words_incomplete (guint64 n_missing, const char *first)
 }
 
 /**
+ * inf_result_words_export:
+ * @report: `a{sv}`, the reply to `Results1.Export`
+ *
+ * Returns: (transfer full) (nullable): the files that were replaced or left out, a paragraph for
+ *   each reason; %NULL if there are none
+ */
+char *
+inf_result_words_export (GVariant *report)
+{
+  static const struct
+  {
+    const char *key;
+    const char *heading;
+  } lists[] = {
+    { "conflicts", N_ ("Different files with these names already exist:") },
+    { "protected", N_ ("These programs or scripts already exist and were kept:") },
+    { "blocked", N_ ("A link, folder or file is in the way of these files:") },
+    { "failed", N_ ("These files could not be written:") },
+    { "withheld", N_ ("Hidden files and links are not saved to an existing folder. They remain in "
+                      "the result:") },
+    { "not-executable", N_ ("These files were saved without execute permission:") },
+    { "replaced", N_ ("The job changed these inputs. The old versions are in the result’s folder "
+                      "“replaced-inputs”:") },
+  };
+  const guint max_listed = 5;
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+    {
+      g_autofree const char **paths = NULL;
+
+      if (!g_variant_lookup (report, lists[i].key, "^a&s", &paths) || !paths[0])
+        continue;
+      guint n_paths = g_strv_length ((char **)paths);
+      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n\n" : "", _ (lists[i].heading));
+      for (guint k = 0; k < MIN (n_paths, max_listed); k++)
+        g_string_append_printf (text, "\n%s", paths[k]);
+      if (n_paths <= max_listed)
+        continue;
+      g_string_append_c (text, '\n');
+      g_string_append_printf (text, ngettext ("and %u more", "and %u more", n_paths - max_listed),
+                              n_paths - max_listed);
+    }
+  return text->len > 0 ? g_strdup (text->str) : NULL;
+}
+
+/**
  * inf_result_words_verdict:
  * @marks: (array length=n_marks): what is known of each output
  * @n_marks: how many there are

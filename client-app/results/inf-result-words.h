@@ -30,6 +30,7 @@ char *inf_result_words_mark (InfOutputMark mark);
 char *inf_result_words_files (guint n_files, guint64 size_bytes);
 char *inf_result_words_verdict (const InfOutputMark *marks, guint n_marks);
 char *inf_result_words_incomplete (guint64 n_missing, const char *first);
+char *inf_result_words_export (GVariant *report);
 char *inf_result_words_when (gint64 unix_us, gint64 now_unix_us);
 char *inf_result_words_archive_name (const char *name, const char *ending);
 

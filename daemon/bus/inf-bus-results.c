@@ -39,6 +39,7 @@ typedef struct
   char *name;
   char **outputs; /* NULL for all */
   char *to;       /* a directory, or an archive; NULL likewise */
+  gboolean force;
 } Request;
 
 static void
@@ -55,8 +56,8 @@ request_free (gpointer data)
 
 static void
 serve_in_thread (InfNode *node, GDBusMethodInvocation *invocation, const char *name,
-                 const char *const *outputs, const char *to, InfCopy *copy, GTaskThreadFunc func,
-                 GAsyncReadyCallback callback)
+                 const char *const *outputs, const char *to, gboolean force, InfCopy *copy,
+                 GTaskThreadFunc func, GAsyncReadyCallback callback)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, invocation);
   Request *request = g_new0 (Request, 1);
@@ -67,6 +68,7 @@ serve_in_thread (InfNode *node, GDBusMethodInvocation *invocation, const char *n
   request->name = g_strdup (name);
   request->outputs = g_strdupv ((char **)outputs);
   request->to = g_strdup (to);
+  request->force = force;
   g_task_set_task_data (task, request, request_free);
   g_task_run_in_thread (task, func);
 }
@@ -111,7 +113,7 @@ static gboolean
 handle_verify (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
                InfNode *node)
 {
-  serve_in_thread (node, invocation, name, NULL, NULL, NULL, verify_in_thread, on_verified);
+  serve_in_thread (node, invocation, name, NULL, NULL, FALSE, NULL, verify_in_thread, on_verified);
   return TRUE;
 }
 
@@ -120,10 +122,15 @@ export_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 {
   Request *request = task_data;
   GError *error = NULL;
+  g_autoptr (InfExportReport) report
+      = inf_results_export (request->results, request->name, (const char *const *)request->outputs,
+                            request->to, request->force, request->copy, &error);
 
-  if (inf_results_export (request->results, request->name, (const char *const *)request->outputs,
-                          request->to, FALSE, request->copy, &error))
-    g_task_return_boolean (task, TRUE);
+  if (report)
+    g_task_return_pointer (
+        task,
+        g_variant_ref_sink (g_variant_new ("(@a{sv})", inf_export_report_to_variant (report))),
+        (GDestroyNotify)g_variant_unref);
   else
     g_task_return_error (task, error);
 }
@@ -134,34 +141,24 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
   GDBusMethodInvocation *invocation = user_data;
   Request *request = g_task_get_task_data (G_TASK (result));
   GError *error = NULL;
+  g_autoptr (GVariant) reply = g_task_propagate_pointer (G_TASK (result), &error);
 
   inf_copy_tracker_end (request->copies, g_steal_pointer (&request->copy));
-  if (g_task_propagate_boolean (G_TASK (result), &error))
-    g_dbus_method_invocation_return_value (invocation, NULL);
+  if (!error)
+    g_dbus_method_invocation_return_value (invocation, reply);
   else
     g_dbus_method_invocation_take_error (invocation, error);
 }
 
 static gboolean
 handle_export (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
-               const char *directory, const char *copy_id, InfNode *node)
+               const char *const *outputs, const char *directory, gboolean force,
+               const char *copy_id, InfNode *node)
 {
   InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
 
   if (copy)
-    serve_in_thread (node, invocation, name, NULL, directory, copy, export_in_thread, on_written);
-  return TRUE;
-}
-
-static gboolean
-handle_export_some (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
-                    const char *const *outputs, const char *directory, const char *copy_id,
-                    InfNode *node)
-{
-  InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
-
-  if (copy)
-    serve_in_thread (node, invocation, name, outputs, directory, copy, export_in_thread,
+    serve_in_thread (node, invocation, name, outputs, directory, force, copy, export_in_thread,
                      on_written);
   return TRUE;
 }
@@ -173,7 +170,7 @@ archive_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
   GError *error = NULL;
 
   if (inf_results_archive (request->results, request->name, request->to, request->copy, &error))
-    g_task_return_boolean (task, TRUE);
+    g_task_return_pointer (task, NULL, NULL);
   else
     g_task_return_error (task, error);
 }
@@ -185,7 +182,8 @@ handle_archive (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, co
   InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
 
   if (copy)
-    serve_in_thread (node, invocation, name, NULL, file, copy, archive_in_thread, on_written);
+    serve_in_thread (node, invocation, name, NULL, file, FALSE, copy, archive_in_thread,
+                     on_written);
   return TRUE;
 }
 
@@ -217,7 +215,7 @@ static gboolean
 handle_remove (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
                InfNode *node)
 {
-  serve_in_thread (node, invocation, name, NULL, NULL, NULL, remove_in_thread, on_removed);
+  serve_in_thread (node, invocation, name, NULL, NULL, FALSE, NULL, remove_in_thread, on_removed);
   return TRUE;
 }
 
@@ -296,7 +294,6 @@ inf_bus_results_new (InfNode *node)
   g_signal_connect (skeleton, "handle-get", G_CALLBACK (handle_get), node);
   g_signal_connect (skeleton, "handle-verify", G_CALLBACK (handle_verify), node);
   g_signal_connect (skeleton, "handle-export", G_CALLBACK (handle_export), node);
-  g_signal_connect (skeleton, "handle-export-some", G_CALLBACK (handle_export_some), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);
   g_signal_connect (skeleton, "handle-archive", G_CALLBACK (handle_archive), node);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);

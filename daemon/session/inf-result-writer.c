@@ -2,7 +2,8 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
-#include "results/inf-result-place.h"
+#include "grid/job/inf-output-filter.h"
+#include "results/inf-result-notice.h"
 
 #include <gio/gunixinputstream.h>
 #include <string.h>
@@ -182,6 +183,8 @@ describe_job (InfJob *job)
     manifest->program_path = inf_job_spec_program_name (spec);
   g_strfreev (manifest->args);
   manifest->args = g_strdupv (spec->args);
+  g_strfreev (manifest->output_patterns);
+  manifest->output_patterns = g_strdupv (spec->outputs);
   manifest->nodes = inf_job_get_hosts (job)->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = inf_job_get_submitted_unix_us (job);
@@ -203,8 +206,10 @@ typedef struct
   GHashTable *rounds; /* a path → the latest round that left something there */
   char *log;          /* what the program printed; NULL when it never ran */
   char *to;           /* where the outputs are to be copied to; NULL for nowhere */
-  gboolean replaces;
-  GError *to_error;   /* why they are not there; NULL when they are */
+  InfJobSpec *spec;
+  gboolean has_match; /* an output pattern matches a file of the last attempt */
+  gboolean is_copied; /* all outputs are there */
+  GString *notice;
   char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
   GHashTable *values; /* key → GBytes: what is read of them */
 } Writing;
@@ -225,7 +230,8 @@ writing_free (gpointer data)
   g_free (writing->to);
   g_strfreev (writing->puts);
   g_hash_table_unref (writing->values);
-  g_clear_error (&writing->to_error);
+  inf_job_spec_unref (writing->spec);
+  g_string_free (writing->notice, TRUE);
   g_free (writing);
 }
 
@@ -255,10 +261,12 @@ static gboolean
 add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part, GError **error)
 {
   InfManifest *manifest = writing->manifest;
-  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+  g_autoptr (InfFileList) downloaded = inf_file_list_decode (part->outputs, error);
 
-  if (!outputs)
+  if (!downloaded)
     return FALSE;
+  g_autoptr (InfFileList) outputs
+      = inf_output_filter_apply (writing->spec, downloaded, writing->has_match);
   for (guint i = 0; i < outputs->missing->len; i++)
     {
       const InfMissingFile *file = outputs->missing->pdata[i];
@@ -291,7 +299,8 @@ is_written (Writing *writing)
 
   if (!found || !g_str_equal (found->job_id, writing->manifest->job_id))
     return FALSE;
-  writing->manifest->n_missing = found->n_missing;
+  inf_manifest_free (writing->manifest);
+  writing->manifest = g_steal_pointer (&found);
   return TRUE;
 }
 
@@ -314,12 +323,27 @@ add_inputs (Writing *writing)
 }
 
 static gboolean
+has_match (const Writing *writing)
+{
+  for (guint i = 0; writing->spec->outputs[0] && i < writing->parts->len; i++)
+    {
+      const InfJobPart *part = writing->parts->pdata[i];
+      g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, NULL);
+
+      if (outputs && inf_output_filter_has_match (writing->spec, outputs))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
 fill_result (Writing *writing, GError **error)
 {
   InfManifest *manifest = writing->manifest;
   guint n_last = manifest->hosts->len - writing->earlier->len;
 
   add_inputs (writing);
+  writing->has_match = has_match (writing);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfManifestHost *host = manifest->hosts->pdata[i];
@@ -337,10 +361,9 @@ fill_result (Writing *writing, GError **error)
 static gboolean
 write_result (Writing *writing, GError **error)
 {
-  const char *name = writing->manifest->job_name;
-
   if (is_written (writing))
     return TRUE;
+  const char *name = writing->manifest->job_name;
   g_autofree char *path = inf_results_prepare (writing->results, name, error);
   if (!path)
     return FALSE;
@@ -376,65 +399,42 @@ read_value (Writing *writing, const char *put, GError **error)
 }
 
 static void
+copy_outputs (Writing *writing)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfExportReport) report
+      = inf_results_export (writing->results, writing->manifest->job_name, NULL, writing->to,
+                            writing->spec->replaces, NULL, &error);
+
+  writing->is_copied = report && inf_export_report_is_complete (report);
+  if (report)
+    inf_result_notice_add_export (writing->notice, report);
+  else
+    inf_result_notice_add (writing->notice, "Error: the outputs were not copied to %s: %s",
+                           writing->to, error->message);
+}
+
+static void
 write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   Writing *writing = task_data;
-  const char *name = writing->manifest->job_name;
   GError *error = NULL;
 
-  if (!write_result (writing, &error))
-    g_prefix_error (&error, "the result of %s can't be kept: ", name);
-  else if (writing->to)
-    inf_results_export (writing->results, name, NULL, writing->to, writing->replaces, NULL,
-                        &writing->to_error);
+  if (write_result (writing, &error))
+    {
+      inf_result_notice_add_missing (writing->notice, writing->manifest);
+      inf_result_notice_add_patterns (writing->notice, writing->manifest);
+      if (writing->to)
+        copy_outputs (writing);
+    }
+  else
+    g_prefix_error (&error, "the result of %s can't be kept: ", writing->manifest->job_name);
   for (char **put = writing->puts; put && *put && !error; put++)
     read_value (writing, *put, &error);
   if (error)
     g_task_return_error (task, error);
   else
     g_task_return_boolean (task, TRUE);
-}
-
-static gboolean
-has_match (const InfManifest *manifest, const char *pattern)
-{
-  for (guint i = 0; i < manifest->outputs->len; i++)
-    {
-      const char *path = ((const InfManifestOutput *)manifest->outputs->pdata[i])->path;
-      const char *slash
-          = g_str_has_prefix (path, INF_RESULT_PLACE_PREFIX) ? strchr (path, '/') : NULL;
-
-      if (inf_job_pattern_matches (pattern, slash ? slash + 1 : path))
-        return TRUE;
-    }
-  return manifest->n_missing > 0; /* it may be among those, which is told */
-}
-
-/* Returns: (transfer full) (nullable): what the submitter should know of the result */
-static char *
-describe_trouble (const Writing *writing, InfJob *job)
-{
-  const InfManifest *manifest = writing->manifest;
-  g_autoptr (GString) text = g_string_new (inf_job_get_notice (job));
-
-  if (writing->to_error)
-    g_string_append_printf (text, "%sthe outputs are not in %s: %s", text->len > 0 ? "; " : "",
-                            writing->to, writing->to_error->message);
-  if (g_error_matches (writing->to_error, INF_ERROR, INF_ERROR_EXISTS))
-    g_string_append_printf (
-        text, " (next time: --force); “infinity results %s --export --to DIR” copies them",
-        manifest->job_name);
-  if (manifest->n_missing > 0)
-    g_string_append_printf (text,
-                            "%s%" G_GUINT64_FORMAT " of the files that it left did not come here; "
-                            "“infinity results %s” says why",
-                            text->len > 0 ? "; " : "", manifest->n_missing, manifest->job_name);
-  for (char **pattern = inf_job_get_spec (job)->outputs; *pattern && !inf_job_get_reason (job);
-       pattern++)
-    if (!has_match (manifest, *pattern))
-      g_string_append_printf (text, "%sno file matches the output “%s”", text->len > 0 ? "; " : "",
-                              *pattern);
-  return text->len > 0 ? g_strdup (text->str) : NULL;
 }
 
 /* A result that is being written, for the main thread */
@@ -494,8 +494,8 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (g_task_propagate_boolean (G_TASK (result), &keeping->error))
     {
-      g_autofree char *notice = describe_trouble (writing, keeping->job);
-      inf_job_set_result (keeping->job, writing->to_error ? NULL : writing->to, notice);
+      inf_job_set_result (keeping->job, writing->is_copied ? writing->to : NULL,
+                          writing->notice->len > 0 ? writing->notice->str : NULL);
       if (keeping->writer->table)
         g_hash_table_foreach (writing->values, put_value, keeping);
       else if (g_hash_table_size (writing->values) > 0)
@@ -560,7 +560,8 @@ keep (InfJob *job, GTask *task, gpointer writer)
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (inf_job_get_log_path (job));
   writing->to = parts->len + earlier->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
-  writing->replaces = inf_job_get_spec (job)->replaces;
+  writing->spec = inf_job_spec_ref (inf_job_get_spec (job));
+  writing->notice = g_string_new (inf_job_get_notice (job));
   if (inf_job_get_end_state (job) == INF_JOB_DONE)
     writing->puts = g_strdupv (inf_job_get_spec (job)->puts);
   writing->values

@@ -1,5 +1,7 @@
 #include "daemon/views/inf-views.h"
 
+#include "results/inf-result-notice.h"
+
 static char *
 name_host (const InfManifest *manifest, const InfPeerId *peer_id)
 {
@@ -51,7 +53,9 @@ describe_manifest (InfNode *node, const InfManifest *manifest)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *path = inf_results_get_path (inf_node_get_results (node), manifest->job_name);
+  g_autoptr (GString) notice = g_string_new (NULL);
 
+  inf_result_notice_add_patterns (notice, manifest);
   g_variant_dict_insert (&dict, "name", "s", manifest->job_name);
   g_variant_dict_insert (&dict, "job", "s", manifest->job_id);
   g_variant_dict_insert (&dict, "program", "s", manifest->program);
@@ -62,6 +66,7 @@ describe_manifest (InfNode *node, const InfManifest *manifest)
   g_variant_dict_insert_value (&dict, "outputs", describe_outputs (manifest));
   g_variant_dict_insert_value (&dict, "missing", describe_missing (manifest));
   g_variant_dict_insert (&dict, "missing-count", "t", manifest->n_missing);
+  g_variant_dict_insert (&dict, "notice", "s", notice->str);
   return g_variant_dict_end (&dict);
 }
 

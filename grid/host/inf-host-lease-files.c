@@ -415,6 +415,9 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
   collecting->pins = inf_store_pins_new (self->context->store);
   collecting->copy = self->copying = inf_copy_new ();
   inf_lease_outputs_init (&collecting->outputs);
+  const char *const *discarded = self->sandbox ? inf_sandbox_get_discarded (self->sandbox) : NULL;
+  for (; discarded && *discarded; discarded++)
+    inf_file_list_add_missing (collecting->outputs.files, *discarded, INF_MISSING_TEMPORARY);
   memcpy (collecting->outputs.lease_id, inf_host_lease_get_id (self),
           sizeof collecting->outputs.lease_id);
   g_task_set_task_data (task, collecting, NULL);

@@ -117,6 +117,7 @@ inf_missing_reason_to_text (InfMissingReason reason)
 {
   static const char *const texts[INF_N_MISSING_REASONS] = {
     [INF_MISSING_OUTSIDE] = "a link that may lead out of the job's folder",
+    [INF_MISSING_TEMPORARY] = "discarded with the temporary directory",
     [INF_MISSING_SPECIAL] = "neither a file nor a folder",
     [INF_MISSING_UNREADABLE] = "it can't be read",
     [INF_MISSING_NAME] = "its name doesn't print, has a “\\” or begins with “-”",

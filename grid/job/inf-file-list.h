@@ -50,11 +50,13 @@ typedef struct
 /**
  * InfMissingReason:
  *
- * Why a file can't be on a list; inf_missing_reason_to_text() says it.
+ * Why a file can't be on a list; inf_missing_reason_to_text() says it. The path is relative to
+ * /job, but absolute for %INF_MISSING_TEMPORARY.
  */
 typedef enum
 {
   INF_MISSING_OUTSIDE,
+  INF_MISSING_TEMPORARY,
   INF_MISSING_SPECIAL,
   INF_MISSING_UNREADABLE,
   INF_MISSING_NAME,

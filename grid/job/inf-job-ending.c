@@ -332,7 +332,10 @@ inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
       job->outcome = INF_JOB_OUTCOME_DONE;
       job->progress = 1;
       if (event->flag)
-        inf_job_set_result (job, NULL, event->text);
+        {
+          g_autofree char *notice = g_strconcat ("Warning: ", event->text, NULL);
+          inf_job_set_result (job, NULL, notice);
+        }
     }
   else if (host)
     {

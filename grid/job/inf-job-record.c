@@ -380,8 +380,8 @@ inf_job_get_copied_to (const InfJob *job)
  * inf_job_get_notice:
  * @job: a job
  *
- * Returns: (nullable): what its submitter should know of its result, in one line: what is missing,
- *   or could not be written
+ * Returns: (nullable): what its submitter should know of its result, one message per line: what is
+ *   missing, was replaced, or could not be written
  */
 const char *
 inf_job_get_notice (const InfJob *job)

@@ -196,7 +196,9 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
   add_words (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");
-  add_variable (argv, "HOME", "/tmp");
+  /* Files in the home directory are then shared between hosts and are part of the result. */
+  add_variable (argv, "HOME", INF_SANDBOX_JOB_DIR);
+  add_variable (argv, "XDG_CACHE_HOME", "/tmp/.cache");
   add_variable (argv, "TMPDIR", "/tmp");
   add_variable (argv, "USER", "job");
   add_variable (argv, "LANG", "C.UTF-8");

@@ -44,6 +44,8 @@ inf_sandbox_message_type (InfSandboxMessageKind kind)
       return G_VARIANT_TYPE ("(u)");
     case INF_SANDBOX_FAILED:
       return G_VARIANT_TYPE ("(s)");
+    case INF_SANDBOX_DISCARDED:
+      return G_VARIANT_TYPE ("(as)");
     default:
       return NULL;
     }

@@ -30,6 +30,7 @@ G_BEGIN_DECLS
  * @INF_SANDBOX_STOP: d → s, last: end everything
  * @INF_SANDBOX_TERMINATE: d → s: ask the program to end
  * @INF_SANDBOX_TERMINATED: s → d: no process that was asked is left; what is may be ended
+ * @INF_SANDBOX_DISCARDED: s → d, on exit, even after FAILED: the files left in /tmp and /dev/shm
  */
 typedef enum
 {
@@ -46,6 +47,7 @@ typedef enum
   INF_SANDBOX_STOP,
   INF_SANDBOX_TERMINATE,
   INF_SANDBOX_TERMINATED,
+  INF_SANDBOX_DISCARDED,
 } InfSandboxMessageKind;
 
 typedef struct

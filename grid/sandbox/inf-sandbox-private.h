@@ -37,7 +37,8 @@ struct _InfSandbox
   GTask *start;
   GPtrArray *terminating; /* of GTask: who waits for the program's end */
   GTask *stop;
-  char *reason; /* why it ended on its own */
+  char *reason;    /* why it ended on its own */
+  GStrv discarded; /* NULL if there are none */
 
   InfSandboxConnectFunc connect_func;
   gpointer connect_data;

@@ -76,6 +76,7 @@ inf_sandbox_finalize (GObject *object)
   g_clear_pointer (&self->context, g_main_context_unref);
   inf_sandbox_config_free (self->config);
   g_free (self->reason);
+  g_strfreev (self->discarded);
   G_OBJECT_CLASS (inf_sandbox_parent_class)->finalize (object);
 }
 
@@ -143,6 +144,19 @@ inf_sandbox_get_pid (InfSandbox *self)
   const char *pid = self->keeper ? g_subprocess_get_identifier (self->keeper) : NULL;
 
   return pid ? g_ascii_strtoll (pid, NULL, 10) : 0;
+}
+
+/**
+ * inf_sandbox_get_discarded:
+ * @self: a sandbox that has ended
+ *
+ * Returns: (transfer none) (nullable): absolute paths of the first files that the job left in
+ *   `/tmp` and `/dev/shm`. The job chose the names, so they may not be printable
+ */
+const char *const *
+inf_sandbox_get_discarded (InfSandbox *self)
+{
+  return (const char *const *)self->discarded;
 }
 
 /**
@@ -289,6 +303,10 @@ handle_message (InfSandbox *self, InfSandboxMessage *message)
       return TRUE;
     case INF_SANDBOX_TERMINATED:
       answer_terminating (self);
+      return TRUE;
+    case INF_SANDBOX_DISCARDED:
+      g_strfreev (self->discarded);
+      g_variant_get (message->body, "(^as)", &self->discarded);
       return TRUE;
     case INF_SANDBOX_FAILED:
       g_variant_get (message->body, "(&s)", &reason);

@@ -164,6 +164,24 @@ tell_own_end (InfJobAnswer *answer, InfLeaseClient *client)
     inf_job_runner_handle (answer->runner, &event);
 }
 
+/* Returns: (transfer full) (element-type InfLeaseClient): the hosts that can still list outputs */
+static GPtrArray *
+list_clients (InfJobRunner *self)
+{
+  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *clients = g_ptr_array_new_with_free_func (g_object_unref);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
+
+      if (client && !host->is_lost)
+        g_ptr_array_add (clients, g_object_ref (client));
+    }
+  return clients;
+}
+
 static void
 on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -176,8 +194,9 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
     {
       g_signal_emit_by_name (self, "slots-changed");
       tell_own_end (answer, client);
-      inf_lease_client_collect_async (client, inf_job_get_spec (self->job), self->cancellable,
-                                      on_collected, answer);
+      g_autoptr (GPtrArray) clients = list_clients (self);
+      inf_lease_client_collect_async (client, inf_job_get_spec (self->job), clients,
+                                      self->cancellable, on_collected, answer);
       return;
     }
   collect_failed (answer, client, error);

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-lease-client-private.h"
 
 #include "common/inf-error.h"
+#include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 
 #include <string.h>
@@ -8,15 +9,27 @@
 /* A part of a file may have a slow link before it. */
 #define LOOK_TIMEOUT_MS 60000
 
+/* Well below the time after which a job gives up collecting. */
+#define OTHER_LISTS_TIMEOUT_US (30 * G_USEC_PER_SEC)
+#define OTHER_LISTS_POLL_MS 10
+
 /* Collecting: the host's answer, the list of outputs where the answer only names it, then the
- * wanted ones. */
+ * wanted ones.
+ *
+ * If no output pattern matches on any host, all files are wanted. A host without a match therefore
+ * waits for the lists of the others. If these are late, all its files are downloaded, and those
+ * that turn out to be unwanted are dropped when the result is written. */
 typedef struct
 {
   InfStore *store;
   InfFiles *files;
   InfJobSpec *spec;
   InfLeaseOutputs outputs; /* as the host told them */
-  InfFileList *wanted;     /* NULL before */
+  GPtrArray *all_clients;  /* of InfLeaseClient: the job's hosts */
+  gint64 deadline_us;      /* monotonic: of waiting for their lists */
+  gboolean has_match;
+  InfFileList *wanted;    /* NULL before */
+  InfFileList *unmatched; /* wanted instead if no host has a match; NULL if that adds nothing */
   InfStorePins *pins;
 } Collect;
 
@@ -25,7 +38,9 @@ collect_free (Collect *collect)
 {
   inf_job_spec_unref (collect->spec);
   inf_lease_outputs_clear (&collect->outputs);
+  g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
+  inf_file_list_unref (collect->unmatched);
   inf_store_pins_free (collect->pins);
   g_object_unref (collect->files);
   inf_store_unref (collect->store);
@@ -84,32 +99,10 @@ fetch_wanted (GTask *task)
                          g_object_ref (task));
 }
 
-/* What is missing of that, too. */
-static InfFileList *
-choose_wanted (const InfFileList *all, const InfJobSpec *spec)
-{
-  InfFileList *wanted = inf_file_list_new ();
-
-  for (guint i = 0; i < all->files->len; i++)
-    {
-      const InfListedFile *file = all->files->pdata[i];
-      if (inf_job_spec_wants_output (spec, file->path))
-        inf_file_list_add_copy (wanted, file);
-    }
-  for (guint i = 0; i < all->missing->len; i++)
-    {
-      const InfMissingFile *file = all->missing->pdata[i];
-      if (inf_job_spec_wants_output (spec, file->path))
-        inf_file_list_add_missing (wanted, file->path, file->reason);
-    }
-  wanted->n_missing += all->n_missing - all->missing->len;
-  return wanted;
-}
-
 static void
 choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  const Collect *collect = task_data;
+  Collect *collect = task_data;
   GError *error = NULL;
   g_autoptr (InfFileList) all
       = inf_job_object_is_known (&collect->outputs.list)
@@ -119,25 +112,62 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
   /* That code would be taken for a full disk here, and waited out. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     error->code = INF_ERROR_INVALID;
-  if (all)
-    g_task_return_pointer (task, choose_wanted (all, collect->spec),
-                           (GDestroyNotify)inf_file_list_unref);
-  else
-    g_task_return_error (task, error);
+  if (!all)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  collect->has_match = inf_output_filter_has_match (collect->spec, all);
+  collect->wanted = inf_output_filter_apply (collect->spec, all, TRUE);
+  if (collect->spec->outputs[0] && !collect->has_match
+      && (collect->wanted->files->len < all->files->len
+          || collect->wanted->n_missing < all->n_missing))
+    collect->unmatched = inf_output_filter_apply (collect->spec, all, FALSE);
+  g_task_return_boolean (task, TRUE);
+}
+
+static gboolean
+fetch_when_decided (gpointer user_data)
+{
+  GTask *task = user_data;
+  Collect *collect = g_task_get_task_data (task);
+  gboolean all_have_listed = TRUE, any_has_match = FALSE;
+
+  if (g_task_return_error_if_cancelled (task))
+    return G_SOURCE_REMOVE;
+  for (guint i = 0; i < collect->all_clients->len; i++)
+    {
+      const InfLeaseClient *client = collect->all_clients->pdata[i];
+      all_have_listed &= client->has_listed;
+      any_has_match |= client->has_match;
+    }
+  if (collect->unmatched && !any_has_match)
+    {
+      if (!all_have_listed && g_get_monotonic_time () < collect->deadline_us)
+        return G_SOURCE_CONTINUE;
+      inf_file_list_unref (collect->wanted);
+      collect->wanted = g_steal_pointer (&collect->unmatched);
+    }
+  fetch_wanted (task);
+  return G_SOURCE_REMOVE;
 }
 
 static void
 on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
+  InfLeaseClient *self = g_task_get_source_object (task);
   Collect *collect = g_task_get_task_data (task);
   GError *error = NULL;
 
-  collect->wanted = g_task_propagate_pointer (G_TASK (result), &error);
-  if (collect->wanted)
-    fetch_wanted (task);
-  else
+  self->has_listed = TRUE;
+  self->has_match = collect->has_match;
+  collect->deadline_us = g_get_monotonic_time () + OTHER_LISTS_TIMEOUT_US;
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
     g_task_return_error (task, error);
+  else if (fetch_when_decided (task) == G_SOURCE_CONTINUE)
+    g_timeout_add_full (G_PRIORITY_DEFAULT, OTHER_LISTS_POLL_MS, fetch_when_decided,
+                        g_steal_pointer (&task), g_object_unref);
 }
 
 /* There may be a hundred thousand. @task: (transfer full) */
@@ -203,13 +233,15 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_client_collect_async:
  * @client: a client whose lease is stopped
  * @spec: says which outputs are wanted
+ * @all_clients: (element-type InfLeaseClient): those of the job that are being collected from
  * @cancellable: (nullable): gives up
  * @callback: when every wanted output is in the store, where it stays as long as @callback runs
  * @user_data: for @callback
  */
 void
-inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GCancellable *cancellable,
-                                GAsyncReadyCallback callback, gpointer user_data)
+inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrArray *all_clients,
+                                GCancellable *cancellable, GAsyncReadyCallback callback,
+                                gpointer user_data)
 {
   GTask *task = g_task_new (client, cancellable, callback, user_data);
   Collect *collect = g_new0 (Collect, 1);
@@ -221,6 +253,7 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GCance
                                            inf_endpoint_get_peer_id (client->endpoint));
   collect->pins = inf_store_pins_new (collect->store);
   collect->spec = inf_job_spec_ref (spec);
+  collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
   inf_lease_client_ask_patiently (client, INF_METHOD_LEASE_OUTPUTS, bytes, cancellable, on_outputs,
                                   task);

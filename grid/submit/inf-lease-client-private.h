@@ -21,6 +21,8 @@ struct _InfLeaseClient
   GBytes *bill;         /* NULL before the host has stopped */
   char *end_reason;     /* why the host stopped of itself, if it did and has said so */
   GBytes *statement;    /* the host's signed list of outputs, once it was asked for */
+  gboolean has_listed;  /* the host's list of outputs was read */
+  gboolean has_match;   /* a file on that list matches an output pattern */
   InfLeaseMoved moved;  /* how far files are on their way to the host, or back */
   guint look_timer;     /* above 0 while the host works at an answer that takes long */
   gboolean is_stopped;  /* the host has confirmed that nothing runs any more */

@@ -75,8 +75,8 @@ gboolean inf_lease_client_stop_finish (InfLeaseClient *client, GAsyncResult *res
                                        GError **error);
 
 void inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec,
-                                     GCancellable *cancellable, GAsyncReadyCallback callback,
-                                     gpointer user_data);
+                                     GPtrArray *all_clients, GCancellable *cancellable,
+                                     GAsyncReadyCallback callback, gpointer user_data);
 InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result,
                                               GError **error);
 

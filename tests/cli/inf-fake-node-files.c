@@ -27,10 +27,18 @@ on_copy_3 (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, 
 }
 
 static gboolean
-on_copy_4 (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, gpointer a,
-           gpointer b, gpointer c, gpointer d, InfFakeNode *fake)
+on_export (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, const char *name,
+           char **outputs, const char *directory, gboolean force, const char *copy,
+           InfFakeNode *fake)
 {
-  return on_copy (skeleton, invocation, fake);
+  if (fake->copies_slowly)
+    return on_copy (skeleton, invocation, fake);
+  g_autofree char *arguments
+      = g_variant_print (g_dbus_method_invocation_get_parameters (invocation), FALSE);
+  inf_fake_node_record (fake, "Export %s", arguments);
+  if (!inf_fake_node_fails (fake, invocation))
+    inf_fake_node_answer (invocation, g_variant_new_parsed ("{'complete': <true>}"));
+  return TRUE;
 }
 
 static gboolean
@@ -142,8 +150,7 @@ inf_fake_node_connect_files (InfFakeNode *fake)
     { fake->results, "handle-list", G_CALLBACK (on_list_results) },
     { fake->results, "handle-get", G_CALLBACK (on_get_result) },
     { fake->results, "handle-verify", G_CALLBACK (on_verify) },
-    { fake->results, "handle-export", G_CALLBACK (on_copy_3) },
-    { fake->results, "handle-export-some", G_CALLBACK (on_copy_4) },
+    { fake->results, "handle-export", G_CALLBACK (on_export) },
     { fake->results, "handle-archive", G_CALLBACK (on_copy_3) },
     { fake->files, "handle-list", G_CALLBACK (on_list_files) },
     { fake->files, "handle-list-transfers", G_CALLBACK (on_list_transfers) },

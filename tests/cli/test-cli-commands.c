@@ -123,7 +123,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "host", "set", "--clients=ask" }, "SetPolicy ({'clients': <'ask'>},)" },
     { { "host", "set", "--allow=" }, "SetPolicy ({'allowed': <@as []>},)" },
     { { "results", "--export", "sum-1", "--to", "/tmp/x/../y" },
-      "Export ('sum-1', '/tmp/y', 'copy')" },
+      "Export ('sum-1', [], '/tmp/y', false, 'copy')" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
@@ -188,7 +188,7 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "jobs", "--state", "asleep" },
                                    { "results", "--verify" },
                                    { "results", "a", "--export" },
-                                   { "results", "a", "--to", "b" },
+                                   { "results", "a", "--force" },
                                    { "results", "a", "b" },
                                    { "results", "--archive", "a.zip" },
                                    { "results", "a", "--verify", "--archive", "a.zip" },

@@ -61,6 +61,7 @@ system_tests = {
   'inf-loss': [],
   'inf-outage': [],
   'inf-outcome': [],
+  'inf-outputs': [],
   'inf-owner': [],
   'inf-partition': [],
   'inf-peers': [],

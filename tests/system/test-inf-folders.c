@@ -63,7 +63,7 @@ test_what_does_not_come_is_told (void)
                  "mkfifo queue\n");
   run = grid_call (grid, "oak", "run", "--name", "some", "/tmp/leave.sh", NULL);
   g_assert_cmpint (run->status, ==, 0);
-  g_assert_nonnull (strstr (run->err, "2 of the files that it left did not come here"));
+  g_assert_nonnull (strstr (run->err, "2 of the job's files could not be retrieved"));
   g_autoptr (JsonNode) result = grid_json (grid, "oak", "results", "some-1", NULL);
   JsonObject *object = json_node_get_object (result);
   g_assert_false (json_object_get_boolean_member (object, "complete"));
@@ -117,10 +117,10 @@ test_files_of_mine_are_not_replaced (void)
   check (grid, "mkdir /tmp/out && echo mine > /tmp/out/sum.txt");
   run = grid_call (grid, "oak", "run", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (run->status, ==, 125);
-  g_assert_nonnull (strstr (run->err, "/tmp/out/sum.txt exists already"));
+  g_assert_nonnull (strstr (run->err, "not overwritten in /tmp/out: sum.txt"));
   g_assert_nonnull (strstr (run->err, "Its outputs are in /"));
   g_assert_null (strstr (run->err, "Its outputs are in /tmp/out"));
-  check (grid, "test $(cat /tmp/out/sum.txt) = mine && test ! -e /tmp/out/more.txt");
+  check (grid, "test $(cat /tmp/out/sum.txt) = mine && test -e /tmp/out/more.txt");
   check (grid, "chmod 600 /tmp/out/sum.txt");
   again = grid_call (grid, "oak", "run", "--force", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (again->status, ==, 0);

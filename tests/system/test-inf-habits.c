@@ -110,16 +110,16 @@ test_where_outputs_are (void)
 {
   write_script ("logger", "echo mine >log.txt; mkfifo queue");
   assert_prints ("infinity run -q --to logged ./logger; ls logged; cat logged/log.txt",
-                 "*But 1 of the files*\nlog.txt\nmine\n");
+                 "*Warning: 1 of the job's files*\nlog.txt\nmine\n");
   assert_prints ("infinity run --to empty /bin/true", "*what it printed is in */results/true-1\n");
 
   write_script ("scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
   assert_prints ("mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -i case -o res/ -o typo "
                  "--to scanned ./scan; find scanned -type f",
-                 "*But no file matches the output “typo”\nscanned/res/deep/-180\n");
+                 "*no file matches the output pattern “typo”.\nscanned/res/deep/-180\n");
   assert_prints ("mkdir linked; ln -s ../case linked/res; infinity run -q -i case --to linked "
                  "--force ./scan; ls linked",
-                 "*linked/res is a link*\nres\n");
+                 "*blocks these outputs*res/deep/-180*\ncore\nres\n");
 }
 
 static void
@@ -139,7 +139,7 @@ test_failures_are_explained (void)
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
   assert_prints ("infinity run --host elm,fir $mpi abort 0",
-                 "*is done*But rank 1 on fir called MPI_Abort*");
+                 "*is done*Warning: rank 1 on fir called MPI_Abort*");
 }
 
 static void

@@ -114,7 +114,8 @@ test_export (void)
   grid_must (grid, "oak", "results", "--export", "--to", "/tmp/new/dir", "mine-1", NULL);
   report = grid_read (grid, "oak", "new/dir/report.txt");
   g_assert_cmpstr (report, ==, REPORT);
-  grid_refused (grid, 1, "report.txt", "oak", "results", "--export", "--to", "/tmp/new/dir",
+  grid_write (grid, "oak", "new/dir/report.txt", "mine");
+  grid_refused (grid, 125, "report.txt", "oak", "results", "--export", "--to", "/tmp/new/dir",
                 "mine-1", NULL);
   change (grid, "report.txt", "forged");
   grid_refused (grid, 1, "report.txt", "oak", "results", "--export", "--to", "/tmp/other", "mine-1",

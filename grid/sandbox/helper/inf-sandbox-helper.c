@@ -10,6 +10,7 @@
 #include "grid/sandbox/inf-process-usage.h"
 #include "grid/sandbox/helper/inf-proxy-socket.h"
 #include "grid/sandbox/helper/inf-sandbox-command.h"
+#include "grid/sandbox/helper/inf-scratch.h"
 #include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 #include "grid/sandbox/helper/inf-staging.h"
@@ -603,5 +604,8 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
     }
   send_fd (&helper, INF_SANDBOX_READY, g_variant_new ("()"), helper.proxy_fd);
   serve (&helper);
+  g_auto (GStrv) discarded = inf_scratch_list_files ();
+  if (discarded[0])
+    send_plain (&helper, INF_SANDBOX_DISCARDED, g_variant_new ("(^as)", discarded));
   return 0;
 }

@@ -162,7 +162,8 @@ write_files (Sources *staging, GError **error)
     }
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
     return fail_with_errno (error, "making", INF_STAGING_DIR "/etc");
-  return write_text (INF_STAGING_DIR "/etc/passwd", "job:x:1000:1000:job:/tmp:/bin/bash\n", error)
+  return write_text (INF_STAGING_DIR "/etc/passwd",
+                     "job:x:1000:1000:job:" INF_SANDBOX_JOB_DIR ":/bin/bash\n", error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
                         "passwd: files\ngroup: files\nhosts: files\n", error)

@@ -154,6 +154,16 @@ test_a_result_is_kept_at_the_second_try (InfClientFixture *fixture, gconstpointe
 }
 
 static void
+test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'name': <'heat-flow'>, 'state': <'done'>, 'notice': <'/tmp/a was discarded'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "/tmp/a was discarded"));
+}
+
+static void
 test_one_that_is_not_known (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
@@ -259,6 +269,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/one-that-was-cancelled", test_one_that_was_cancelled);
   INF_CLIENT_TEST ("/job-page/one-that-is-not-known", test_one_that_is_not_known);
   INF_CLIENT_TEST ("/job-page/cancel-asks-and-goes-back", test_cancel_asks_and_goes_back);
+  INF_CLIENT_TEST ("/job-page/notice", test_a_notice_is_shown);
   INF_CLIENT_TEST ("/job-page/keep-result", test_a_result_is_kept_at_the_second_try);
   INF_CLIENT_TEST ("/job-page/the-log-survives-a-restart", test_the_log_survives_a_restart);
   INF_CLIENT_TEST ("/job-page/files-are-seen-and-saved", test_files_are_seen_and_saved);

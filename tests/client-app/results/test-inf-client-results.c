@@ -323,8 +323,8 @@ choose (InfClientFixture *fixture)
 static void
 test_all_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
-  g_autofree char *call
-      = g_strdup_printf ("Results1.Export ('taskmult-1', '%s/taskmult-1', 'copy-", fixture->dir);
+  g_autofree char *call = g_strdup_printf (
+      "Results1.Export ('taskmult-1', [], '%s/taskmult-1', false, 'copy-", fixture->dir);
 
   open_results (fixture);
   show (fixture, "taskmult-1");
@@ -336,10 +336,49 @@ test_all_is_saved (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *call
+      = g_strdup_printf ("Results1.Export ('taskmult-1', [], '%s/taskmult-1', true", fixture->dir);
+  GtkWidget *dialog;
+
+  open_results (fixture);
+  show (fixture, "taskmult-1");
+  inf_desktop_node_answer (
+      fixture->node, "Results1.Export",
+      g_variant_new_parsed ("({'conflicts': <['sum']>, 'withheld': <['.git/config']>},)"));
+  inf_gui_test_click (fixture->root, "_Save All…");
+  choose (fixture);
+  INF_GUI_WAIT (ADW_IS_MESSAGE_DIALOG (dialog = inf_client_fixture_find_dialog ()));
+  g_assert_true (
+      g_pattern_match_simple ("*already exist:\nsum\n*Hidden*\n.git/config",
+                              adw_message_dialog_get_body (ADW_MESSAGE_DIALOG (dialog))));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Saved to "));
+  inf_desktop_node_answer (fixture->node, "Results1.Export",
+                           g_variant_new_parsed ("({'complete': <true>},)"));
+  inf_gui_test_click (dialog, "_Replace");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved to "));
+}
+
+static void
+test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_client_scenario_ready (fixture->node);
+  inf_desktop_node_answer (
+      fixture->node, "Results1.List",
+      g_variant_new_parsed ("([{'name': <'sum-1'>, 'notice': <'no file matches'>}],)"));
+  inf_client_fixture_open (fixture, "results");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sum-1"));
+  show (fixture, "sum-1");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "no file matches"));
+}
+
+static void
 test_one_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf (
-      "Results1.ExportSome ('taskmult-1', ['report.txt'], '%s', 'copy-", fixture->dir);
+      "Results1.Export ('taskmult-1', ['report.txt'], '%s', false, 'copy-", fixture->dir);
 
   open_results (fixture);
   show (fixture, "taskmult-1");
@@ -486,6 +525,8 @@ main (int argc, char **argv)
   ADD ("a-result-that-comes-later-is-shown", test_a_result_that_comes_later_is_shown);
   ADD ("all-is-saved", test_all_is_saved);
   ADD ("one-is-saved", test_one_is_saved);
+  ADD ("conflicts-can-be-replaced", test_conflicts_can_be_replaced);
+  ADD ("notice-is-shown", test_a_notice_is_shown);
   ADD ("an-archive-is-made", test_an_archive_is_made);
   ADD ("saving-is-followed-and-cancelled", test_saving_is_followed_and_cancelled);
   ADD ("a-refusal-to-save-is-told", test_a_refusal_to_save_is_told);

@@ -43,7 +43,7 @@ some (const char *name, const char *output, const char *directory)
 {
   const char *outputs[] = { output, NULL };
 
-  return g_variant_new ("(s^asss)", name, outputs, directory, "");
+  return g_variant_new ("(s^assbs)", name, outputs, directory, FALSE, "");
 }
 
 static void
@@ -56,13 +56,10 @@ test_exports_and_archives (NodeFixture *fixture, gconstpointer data)
   g_autofree char *rar = g_build_filename (to, "all.rar", NULL);
 
   make_result (fixture, "sum-1");
-  node_fixture_must (fixture, "Results1.ExportSome", some ("sum-1", "b", to));
+  node_fixture_must (fixture, "Results1.Export", some ("sum-1", "b", to));
   g_assert_true (g_file_test (b, G_FILE_TEST_EXISTS));
   g_assert_false (g_file_test (a, G_FILE_TEST_EXISTS));
-  node_fixture_must_fail (fixture, "Results1.ExportSome", some ("sum-1", "b", to),
-                          INF_ERROR_EXISTS);
-  node_fixture_must_fail (fixture, "Results1.ExportSome", some ("sum-1", "c", to),
-                          INF_ERROR_NOT_FOUND);
+  node_fixture_must_fail (fixture, "Results1.Export", some ("sum-1", "c", to), INF_ERROR_NOT_FOUND);
   node_fixture_must (fixture, "Results1.Archive", g_variant_new ("(sss)", "sum-1", zip, ""));
   g_assert_true (g_file_test (zip, G_FILE_TEST_EXISTS));
   node_fixture_must_fail (fixture, "Results1.Archive", g_variant_new ("(sss)", "sum-1", rar, ""),

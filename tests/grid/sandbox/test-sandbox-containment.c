@@ -73,7 +73,7 @@ test_environment_holds_nothing_of_the_owner (void)
   g_setenv ("INFINITY_TEST_SECRET", "do not tell", TRUE);
   g_autoptr (TestJob) job = test_job_new (0, 1, NULL);
   g_assert_cmpint (test_job_run (job, 1, print, &output), ==, 0);
-  g_assert_nonnull (strstr (output, "HOME=/tmp"));
+  g_assert_nonnull (strstr (output, "HOME=/job"));
   g_assert_null (strstr (output, "do not tell"));
   g_unsetenv ("INFINITY_TEST_SECRET");
 }

@@ -1,0 +1,144 @@
+#include "grid/job/inf-output-filter.h"
+
+#include <string.h>
+
+/* The job's folder is also its home directory, where programs create these. */
+static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
+
+typedef gboolean (*NeedsNaming) (const char *component, guint depth);
+
+static gboolean
+is_hidden (const char *component, guint depth)
+{
+  return component[0] == '.';
+}
+
+static gboolean
+is_cache (const char *component, guint depth)
+{
+  return g_str_equal (component, "__pycache__")
+         || (depth == 0 && g_strv_contains (home_caches, component));
+}
+
+/* As in a shell, a leading wildcard does not match a hidden name. */
+static gboolean
+names_component (const char *pattern, const char *component)
+{
+  g_auto (GStrv) parts = g_strsplit (pattern, "/", -1);
+
+  for (char **part = parts; *part; part++)
+    if (**part == *component && g_pattern_match_simple (*part, component))
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
+names_components (char **patterns, const char *path, NeedsNaming needs_naming)
+{
+  g_auto (GStrv) components = g_strsplit (path, "/", -1);
+
+  for (guint i = 0; components[i]; i++)
+    {
+      gboolean is_named = !needs_naming (components[i], i);
+
+      for (char **pattern = patterns; *pattern && !is_named; pattern++)
+        is_named
+            = names_component (*pattern, components[i]) && inf_job_pattern_matches (*pattern, path);
+      if (!is_named)
+        return FALSE;
+    }
+  return TRUE;
+}
+
+/**
+ * inf_output_filter_names_hidden:
+ *
+ * Returns: whether each hidden component of @path is spelled with its leading dot by a pattern
+ *   that matches @path; %TRUE if there is none. `.git` names `.git/config`, but `*` does not
+ */
+gboolean
+inf_output_filter_names_hidden (char **patterns, const char *path)
+{
+  return names_components (patterns, path, is_hidden);
+}
+
+/**
+ * inf_output_filter_names_exactly:
+ *
+ * Returns: whether one of @patterns is @path itself, not a wildcard or a parent folder
+ */
+gboolean
+inf_output_filter_names_exactly (char **patterns, const char *path)
+{
+  /* A host could otherwise call its file "*". */
+  if (strpbrk (path, "*?"))
+    return FALSE;
+  for (; *patterns; patterns++)
+    if (g_str_equal (g_str_has_prefix (*patterns, "./") ? *patterns + 2 : *patterns, path))
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
+is_unwanted_cache (const InfJobSpec *spec, const char *path)
+{
+  return !names_components (spec->outputs, path, is_cache)
+         && !names_components (spec->restart_files, path, is_cache);
+}
+
+/**
+ * inf_output_filter_has_match:
+ *
+ * Returns: whether an output pattern of @spec matches a file or link in @list. An empty directory
+ *   does not count
+ */
+gboolean
+inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list)
+{
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfListedFile *file = list->files->pdata[i];
+
+      for (char **pattern = spec->outputs; *pattern; pattern++)
+        if (file->kind != INF_LISTED_DIRECTORY && inf_job_pattern_matches (*pattern, file->path)
+            && !is_unwanted_cache (spec, file->path))
+          return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
+{
+  return (!use_patterns || inf_job_spec_wants_output (spec, path))
+         && !is_unwanted_cache (spec, path);
+}
+
+/**
+ * inf_output_filter_apply:
+ * @use_patterns: %FALSE to keep files that match no output pattern
+ *
+ * Caches are left out unless a pattern names them.
+ *
+ * Returns: (transfer full): the wanted files of @list, and the wanted ones that are missing
+ */
+InfFileList *
+inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboolean use_patterns)
+{
+  InfFileList *wanted = inf_file_list_new ();
+
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfListedFile *file = list->files->pdata[i];
+      if (is_wanted (spec, file->path, use_patterns))
+        inf_file_list_add_copy (wanted, file);
+    }
+  for (guint i = 0; i < list->missing->len; i++)
+    {
+      const InfMissingFile *file = list->missing->pdata[i];
+      if (file->reason == INF_MISSING_TEMPORARY || is_wanted (spec, file->path, use_patterns))
+        inf_file_list_add_missing (wanted, file->path, file->reason);
+    }
+  wanted->n_missing += list->n_missing - list->missing->len;
+  return wanted;
+}

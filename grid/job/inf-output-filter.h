@@ -1,0 +1,18 @@
+#pragma once
+
+#include "grid/job/inf-file-list.h"
+
+G_BEGIN_DECLS
+
+/* Decides which files of a job belong to its result. This runs on the submitter, because a host
+ * can list anything. All paths are relative to /job; inf_job_pattern_matches() describes patterns.
+ */
+
+gboolean inf_output_filter_names_hidden (char **patterns, const char *path);
+gboolean inf_output_filter_names_exactly (char **patterns, const char *path);
+
+gboolean inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list);
+InfFileList *inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list,
+                                      gboolean use_patterns);
+
+G_END_DECLS

@@ -1,0 +1,207 @@
+#include "results/inf-result-notice.h"
+
+#include "results/inf-result-place.h"
+
+#include <string.h>
+
+#define MAX_LISTED 20
+
+void
+inf_result_notice_add (GString *notice, const char *format, ...)
+{
+  va_list args;
+
+  if (notice->len > 0)
+    g_string_append_c (notice, '\n');
+  va_start (args, format);
+  g_string_append_vprintf (notice, format, args);
+  va_end (args);
+}
+
+static void
+append_names (GString *text, const GPtrArray *names)
+{
+  for (guint i = 0; i < MIN (names->len, MAX_LISTED); i++)
+    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", (char *)names->pdata[i]);
+}
+
+/* Reports the files that the job left and the result lacks. */
+void
+inf_result_notice_add_missing (GString *notice, const InfManifest *manifest)
+{
+  g_autoptr (GPtrArray) temporary = g_ptr_array_new ();
+  guint64 n_others = manifest->n_missing;
+
+  for (guint i = 0; i < manifest->missing->len; i++)
+    {
+      char *path = ((InfManifestMissing *)manifest->missing->pdata[i])->path;
+
+      /* Only files outside the job's folder have an absolute path. */
+      if (*path != '/')
+        continue;
+      n_others--;
+      if (!g_ptr_array_find_with_equal_func (temporary, path, g_str_equal, NULL))
+        g_ptr_array_add (temporary, path);
+    }
+  if (temporary->len > 0)
+    {
+      inf_result_notice_add (notice, "Warning: files left in temporary directories were "
+                                     "discarded: ");
+      append_names (notice, temporary);
+      g_string_append_printf (notice, "%s. To keep a file, write it to the working directory.",
+                              temporary->len > MAX_LISTED ? " and more" : "");
+    }
+  if (n_others > 0)
+    inf_result_notice_add (notice,
+                           "Warning: %" G_GUINT64_FORMAT " of the job's files could not be "
+                           "retrieved; “infinity results %s” says why.",
+                           n_others, manifest->job_name);
+}
+
+static gboolean
+has_match (const InfManifest *manifest, const char *pattern)
+{
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfManifestOutput *output = manifest->outputs->pdata[i];
+
+      if (output->kind != INF_LISTED_DIRECTORY
+          && inf_job_pattern_matches (pattern, inf_result_place_get_job_path (output->path)))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Reports the output patterns that match no file. */
+void
+inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest)
+{
+  g_autoptr (GPtrArray) unmatched = g_ptr_array_new_with_free_func (g_free);
+  gboolean has_outputs = manifest->outputs->len > 0;
+
+  /* A job that failed without any output has a better explanation. */
+  if (!has_outputs && !g_str_equal (manifest->state, "done"))
+    return;
+  for (char **pattern = manifest->output_patterns; *pattern; pattern++)
+    if (!has_match (manifest, *pattern))
+      g_ptr_array_add (unmatched, g_strdup_printf ("“%s”", *pattern));
+  if (unmatched->len == 0)
+    return;
+  inf_result_notice_add (notice, "Warning: no file matches the output pattern%s ",
+                         unmatched->len > 1 ? "s" : "");
+  append_names (notice, unmatched);
+  if (unmatched->len > MAX_LISTED)
+    g_string_append (notice, " and more");
+  if (unmatched->len == g_strv_length (manifest->output_patterns))
+    g_string_append_printf (notice,
+                            "%s. An output pattern selects files; it does not name a log file",
+                            has_outputs ? ", so all outputs were kept" : "");
+  g_string_append_c (notice, '.');
+}
+
+/* File names come from a host, and the user pastes the command into a shell. */
+static void
+append_argument (GString *text, const char *argument)
+{
+  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_";
+  g_autofree char *quoted
+      = strspn (argument, plain) == strlen (argument) ? NULL : g_shell_quote (argument);
+
+  g_string_append_printf (text, " %s", quoted ? quoted : argument);
+}
+
+/* @files: (nullable): the outputs to name; FILE… stands for them if there are too many */
+static void
+append_command (GString *text, const InfExportReport *report, gboolean force,
+                const GPtrArray *files)
+{
+  gboolean needs_separator = FALSE;
+
+  g_string_append (text, "infinity results");
+  append_argument (text, report->name);
+  g_string_append (text, " --to");
+  append_argument (text, report->directory);
+  if (force)
+    g_string_append (text, " --force");
+  if (!files)
+    return;
+  if (files->len > MAX_LISTED)
+    {
+      g_string_append (text, " FILE…");
+      return;
+    }
+  for (guint i = 0; i < files->len; i++)
+    needs_separator |= *(char *)files->pdata[i] == '-';
+  if (needs_separator)
+    g_string_append (text, " --");
+  for (guint i = 0; i < files->len; i++)
+    append_argument (text, files->pdata[i]);
+}
+
+static void
+append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
+{
+  const GPtrArray *paths = report->paths[note];
+
+  switch (note)
+    {
+    case INF_EXPORT_REPLACED:
+      g_string_append_printf (text, "The old versions are in %s", report->backup_directory);
+      break;
+    case INF_EXPORT_NOT_EXECUTABLE:
+      g_string_append (text, "To restore it for a file that you trust, run: ");
+      append_command (text, report, FALSE, NULL);
+      g_string_append (text, " FILE");
+      break;
+    case INF_EXPORT_WITHHELD:
+      g_string_append (text, "They remain in the result. To copy one that you trust, run: ");
+      append_command (text, report, FALSE, NULL);
+      g_string_append (text, " FILE");
+      break;
+    case INF_EXPORT_CONFLICT:
+      g_string_append (text, "To overwrite them, run: ");
+      append_command (text, report, TRUE, report->is_partial ? paths : NULL);
+      break;
+    case INF_EXPORT_PROTECTED:
+      g_string_append (text, "Check the new versions first. To overwrite them, run: ");
+      append_command (text, report, TRUE, paths);
+      break;
+    case INF_EXPORT_BLOCKED:
+      g_string_append (text, "Choose another directory: infinity results");
+      append_argument (text, report->name);
+      g_string_append (text, " --to DIR");
+      break;
+    default:
+      g_string_append_printf (text, "First error: %s. To retry, run: ", report->error->message);
+      append_command (text, report, FALSE, report->is_partial ? paths : NULL);
+    }
+}
+
+/* Reports what an export replaced or left out, with the command that resolves a conflict. */
+void
+inf_result_notice_add_export (GString *notice, const InfExportReport *report)
+{
+  static const char *const headings[INF_EXPORT_N_NOTES] = {
+    [INF_EXPORT_REPLACED] = "Inputs that the job changed were replaced in",
+    [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
+    [INF_EXPORT_WITHHELD] = "Warning: hidden files and symbolic links were not copied to",
+    [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
+    [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
+    [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",
+    [INF_EXPORT_FAILED] = "Error: cannot write these outputs to",
+  };
+
+  for (InfExportNote note = 0; note < INF_EXPORT_N_NOTES; note++)
+    {
+      const GPtrArray *paths = report->paths[note];
+
+      if (paths->len == 0)
+        continue;
+      inf_result_notice_add (notice, "%s %s: ", headings[note], report->directory);
+      append_names (notice, paths);
+      if (paths->len > MAX_LISTED)
+        g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED);
+      g_string_append (notice, ". ");
+      append_remedy (notice, report, note);
+    }
+}

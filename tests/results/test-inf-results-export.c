@@ -1,0 +1,327 @@
+#include "common/inf-tree.h"
+#include "grid/job/inf-output-filter.h"
+#include "results/inf-result-notice.h"
+#include "results/inf-results.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Exports of a hostile host's outputs to the existing directory "to". Each test runs in a temporary
+ * working directory. */
+
+typedef struct
+{
+  char *dir;
+  InfResults *results;
+  InfManifest *manifest;
+  InfManifestHost *host;
+  InfExportReport *report; /* of the last export */
+} Fixture;
+
+static void
+set_up (Fixture *f, gconstpointer data)
+{
+  f->dir = g_dir_make_tmp ("inf-export-XXXXXX", NULL);
+  g_assert_no_errno (g_chdir (f->dir));
+  g_assert_no_errno (g_mkdir ("to", 0700));
+  f->results = inf_results_new (f->dir);
+  f->manifest = inf_manifest_new ();
+  f->manifest->job_id = g_strdup ("abcdefgh");
+  f->manifest->job_name = g_strdup ("job");
+  f->manifest->state = g_strdup ("done");
+  f->manifest->program = g_strdup ("solver");
+  f->host = inf_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+  g_free (inf_results_prepare (f->results, "job", NULL));
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_chdir ("/"));
+  g_assert_true (inf_tree_remove (f->dir, NULL));
+  inf_export_report_free (f->report);
+  inf_manifest_free (f->manifest);
+  inf_results_unref (f->results);
+  g_free (f->dir);
+}
+
+/* Adds an output with the content "new". */
+static void
+add_output (Fixture *f, const char *path, guint mode)
+{
+  InfListedFile file = { .path = (char *)path, .mode = mode, .object.size_bytes = 3 };
+  int fd = memfd_create ("content", MFD_CLOEXEC);
+
+  g_assert_cmpint (pwrite (fd, "new", 3, 0), ==, 3);
+  inf_sha256_of_data ("new", 3, file.object.sha256);
+  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, fd, NULL));
+  close (fd);
+}
+
+static void
+add_link (Fixture *f, const char *path)
+{
+  const InfListedFile file
+      = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)"x" };
+
+  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, NULL));
+}
+
+static void
+write_local (const char *path, const char *content, int mode)
+{
+  g_autofree char *full = g_build_filename ("to", path, NULL);
+
+  g_assert_true (g_file_set_contents (full, content, -1, NULL));
+  g_assert_no_errno (g_chmod (full, mode));
+}
+
+/* Adds a local file that was an input, and an output that changes it. */
+static void
+add_changed_input (Fixture *f, const char *path, const char *content, int mode)
+{
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+
+  inf_sha256_of_data (content, strlen (content), sha256);
+  inf_manifest_add_input (f->manifest, path, sha256, strlen (content));
+  write_local (path, content, mode);
+  add_output (f, path, 0644);
+}
+
+static void
+set_patterns (Fixture *f, const char *patterns)
+{
+  g_strfreev (f->manifest->output_patterns);
+  f->manifest->output_patterns = g_strsplit (patterns, " ", -1);
+}
+
+/* @name: (nullable): the only output to export */
+static void export(Fixture *f, const char *name, gboolean force)
+{
+  const char *names[] = { name, NULL };
+  g_autoptr (GError) error = NULL;
+
+  g_assert_true (inf_results_finish (f->results, "job", f->manifest, NULL));
+  inf_export_report_free (f->report);
+  f->report = inf_results_export (f->results, "job", names, "to", force, NULL, &error);
+  g_assert_no_error (error);
+}
+
+static void
+assert_noted (Fixture *f, InfExportNote note, const char *expected)
+{
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < f->report->paths[note]->len; i++)
+    g_string_append_printf (text, "%s%s", i ? " " : "", (char *)f->report->paths[note]->pdata[i]);
+  g_assert_cmpstr (text->str, ==, expected);
+}
+
+static void
+assert_content (const char *path, const char *expected)
+{
+  g_autofree char *content = NULL;
+
+  g_file_get_contents (path, &content, NULL, NULL);
+  g_assert_cmpstr (content, ==, expected);
+}
+
+static gboolean
+is_executable (const char *path)
+{
+  struct stat status;
+
+  g_assert_no_errno (stat (path, &status));
+  return (status.st_mode & 0111) != 0;
+}
+
+static void
+test_unchanged_inputs_are_replaced (Fixture *f, gconstpointer data)
+{
+  add_changed_input (f, "state", "old", 0600);
+  add_changed_input (f, "edited", "old", 0644);
+  write_local ("edited", "own", 0644);
+  add_output (f, "replaced-inputs/state", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_REPLACED, "state");
+  assert_noted (f, INF_EXPORT_CONFLICT, "edited");
+  assert_content ("to/state", "new");
+  assert_content ("to/edited", "own");
+  assert_content ("job/replaced-inputs/state", "old");
+  assert_content ("job/from-oak/replaced-inputs/state", "new");
+}
+
+static void
+test_programs_are_not_replaced (Fixture *f, gconstpointer data)
+{
+  f->manifest->program_path = g_strdup ("solver");
+  add_changed_input (f, "Makefile", "old", 0644);
+  add_changed_input (f, "library", "\177ELF", 0644);
+  add_changed_input (f, "model.py", "old", 0644);
+  add_changed_input (f, "script", "#!/bin/sh", 0644);
+  add_changed_input (f, "solver", "old", 0644);
+  add_changed_input (f, "tool", "old", 0755);
+  set_patterns (f, "*");
+  for (gboolean force = FALSE; force <= TRUE; force++)
+    {
+      export(f, NULL, force);
+      assert_noted (f, INF_EXPORT_PROTECTED, "Makefile library model.py script solver tool");
+      assert_content ("to/model.py", "old");
+      g_assert_false (inf_export_report_is_complete (f->report));
+    }
+  export(f, "model.py", FALSE);
+  assert_content ("to/model.py", "old");
+  export(f, "model.py", TRUE);
+  assert_content ("to/model.py", "new");
+}
+
+static void
+test_only_conflicts_are_left_out (Fixture *f, gconstpointer data)
+{
+  static const char *const paths[] = { "a.pyc", "differs", "fresh", "same" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    add_output (f, paths[i], 0644);
+  write_local ("a.pyc", "own", 0644);
+  write_local ("differs", "own", 0644);
+  write_local ("same", "new", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "differs");
+  assert_content ("to/differs", "own");
+  assert_content ("to/fresh", "new");
+  g_assert_false (inf_export_report_is_complete (f->report));
+  export(f, NULL, TRUE);
+  assert_content ("to/differs", "new");
+  assert_content ("to/a.pyc", "own");
+  g_assert_true (inf_export_report_is_complete (f->report));
+}
+
+static void
+add_dangerous_outputs (Fixture *f)
+{
+  add_output (f, ".git/hooks/pre-commit", 0755);
+  add_output (f, "out/.envrc", 0644);
+  add_output (f, "out/tool", 0755);
+  add_link (f, "out/link");
+}
+
+static void
+test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
+{
+  static const char *const patterns[] = { "", "*", ".", "./", "out", "?git out/*", "*/hooks/*" };
+
+  add_dangerous_outputs (f);
+  for (guint i = 0; i < G_N_ELEMENTS (patterns); i++)
+    {
+      set_patterns (f, patterns[i]);
+      export(f, NULL, TRUE);
+      assert_noted (f, INF_EXPORT_WITHHELD, ".git/hooks/pre-commit out/.envrc out/link");
+      assert_noted (f, INF_EXPORT_NOT_EXECUTABLE, "out/tool");
+      g_assert_true (inf_export_report_is_complete (f->report));
+      g_assert_false (g_file_test ("to/.git", G_FILE_TEST_EXISTS));
+      g_assert_false (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
+      g_assert_false (is_executable ("to/out/tool"));
+      g_assert_no_errno (g_unlink ("to/out/tool"));
+    }
+}
+
+static void
+test_named_outputs_are_written (Fixture *f, gconstpointer data)
+{
+  add_dangerous_outputs (f);
+  set_patterns (f, ".git ./out/tool out/link");
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
+  g_assert_true (is_executable ("to/out/tool"));
+  g_assert_true (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
+  g_assert_false (is_executable ("to/.git/hooks/pre-commit"));
+  export(f, ".git/hooks/pre-commit", FALSE);
+  g_assert_true (is_executable ("to/.git/hooks/pre-commit"));
+}
+
+static void
+test_a_new_directory_gets_everything (Fixture *f, gconstpointer data)
+{
+  add_dangerous_outputs (f);
+  g_assert_no_errno (g_rmdir ("to"));
+  for (guint run = 0; run < 2; run++)
+    {
+      export(f, NULL, FALSE);
+      for (InfExportNote note = 0; note < INF_EXPORT_N_NOTES; note++)
+        assert_noted (f, note, "");
+    }
+  g_assert_true (is_executable ("to/.git/hooks/pre-commit"));
+}
+
+static void
+test_local_links_are_not_followed (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_mkdir ("outside", 0700));
+  write_local ("../outside/file", "own", 0644);
+  g_assert_no_errno (symlink ("../outside", "to/dir"));
+  g_assert_no_errno (symlink ("../outside/file", "to/file"));
+  g_assert_no_errno (g_mkdir ("to/taken", 0700));
+  add_output (f, "dir/file", 0644);
+  add_output (f, "dir/more", 0644);
+  add_output (f, "file", 0644);
+  add_output (f, "taken", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "file");
+  export(f, NULL, TRUE);
+  assert_noted (f, INF_EXPORT_BLOCKED, "dir/file dir/more taken");
+  assert_content ("to/file", "new");
+  assert_content ("outside/file", "own");
+  assert_content ("outside/more", NULL);
+}
+
+static void
+test_commands_are_quoted (Fixture *f, gconstpointer data)
+{
+  g_autoptr (GString) notice = g_string_new (NULL);
+
+  add_changed_input (f, "$(evil).sh", "old", 0644);
+  export(f, NULL, FALSE);
+  inf_result_notice_add_export (notice, f->report);
+  g_assert_true (
+      g_str_has_suffix (notice->str, "run: infinity results job --to to --force '$(evil).sh'"));
+}
+
+static void
+test_caches_must_be_named (void)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_INSTALLED, "python3");
+  g_autoptr (InfFileList) list = inf_file_list_new ();
+
+  inf_file_list_add (list, ".cache/pip/a", INF_LISTED_FILE);
+  inf_file_list_add (list, "lib/__pycache__/a.pyc", INF_LISTED_FILE);
+  g_strfreev (spec->outputs);
+  spec->outputs = g_strsplit ("*", " ", -1);
+  g_assert_false (inf_output_filter_has_match (spec, list));
+  g_autoptr (InfFileList) none = inf_output_filter_apply (spec, list, FALSE);
+  g_assert_cmpuint (none->files->len, ==, 0);
+  g_strfreev (spec->outputs);
+  spec->outputs = g_strsplit (".cache */__pycache__", " ", -1);
+  g_autoptr (InfFileList) both = inf_output_filter_apply (spec, list, TRUE);
+  g_assert_cmpuint (both->files->len, ==, 2);
+}
+
+#define ADD(path, func) g_test_add ("/export/" path, Fixture, NULL, set_up, func, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  ADD ("unchanged-inputs", test_unchanged_inputs_are_replaced);
+  ADD ("programs", test_programs_are_not_replaced);
+  ADD ("conflicts", test_only_conflicts_are_left_out);
+  ADD ("wildcards", test_wildcards_name_nothing_dangerous);
+  ADD ("named", test_named_outputs_are_written);
+  ADD ("new-directory", test_a_new_directory_gets_everything);
+  ADD ("local-links", test_local_links_are_not_followed);
+  ADD ("quoting", test_commands_are_quoted);
+  g_test_add_func ("/export/caches", test_caches_must_be_named);
+  return g_test_run ();
+}
