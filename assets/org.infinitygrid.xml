@@ -4,7 +4,8 @@
   The contract between infinityd and its clients: the command line, the apps, and whatever else.
 
   infinityd serves D-Bus peer to peer (there is no bus) on the Unix socket `bus` in its state
-  directory ($INFINITY_HOME, else $XDG_STATE_HOME/infinity). Only the user that runs it may connect.
+  directory ($INFINITY_HOME, else $XDG_STATE_HOME/infinity; on a network file system, a subdirectory
+  of the latter for each machine, which "infinity status" shows). Only the user that runs it may connect.
   Every interface is on the one object /org/infinitygrid.
 
   Errors are org.infinitygrid.Error.NAME; common/inf-error.h lists them.

@@ -2,14 +2,75 @@
 
 #include "config.h"
 
+#include <linux/magic.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
+#include <sys/vfs.h>
 #include <unistd.h>
+
+#define MACHINE_ID_PATH "/etc/machine-id"
+
+/* Returns: the type of the file system that has @path, or would have it if it were created */
+static guint32
+get_file_system_type (const char *path)
+{
+  g_autofree char *parent = g_path_get_dirname (path);
+  struct statfs info;
+
+  if (statfs (path, &info) == 0)
+    return (guint32)info.f_type;
+  return g_str_equal (parent, path) ? 0 : get_file_system_type (parent);
+}
+
+static gboolean
+is_on_network (const char *path)
+{
+  static const guint32 types[] = {
+    NFS_SUPER_MAGIC,   SMB_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
+    AFS_SUPER_MAGIC,   AFS_FS_MAGIC,    CEPH_SUPER_MAGIC, CODA_SUPER_MAGIC,
+    OCFS2_SUPER_MAGIC, V9FS_MAGIC,      FUSE_SUPER_MAGIC, /* SSHFS, GlusterFS, virtiofs */
+    0x0bd00bd0,                                           /* Lustre */
+    0x47504653,                                           /* GPFS */
+    0x19830326,                                           /* BeeGFS */
+    0xaad7aaea,                                           /* PanFS */
+    0x01161970,                                           /* GFS2 */
+    0x20030528,                                           /* OrangeFS */
+    0x18031977,                                           /* WekaFS */
+  };
+  guint32 type = get_file_system_type (path);
+
+  for (guint i = 0; i < G_N_ELEMENTS (types); i++)
+    if (type == types[i])
+      return TRUE;
+  return FALSE;
+}
+
+/* Cloned machines have the same machine ID, and unrelated ones may have the same host name, so both
+ * count. Diskless machines make a new ID in memory at each boot, which must not count. The name is
+ * short because the path of a socket is limited to 107 bytes. */
+static char *
+make_machine_name (void)
+{
+  guint32 id_type = get_file_system_type (MACHINE_ID_PATH);
+  g_autofree char *id = NULL;
+  struct utsname system = { 0 };
+
+  uname (&system);
+  if (id_type != TMPFS_MAGIC && id_type != RAMFS_MAGIC)
+    g_file_get_contents (MACHINE_ID_PATH, &id, NULL, NULL);
+  g_autofree char *both = g_strconcat (system.nodename, "\n", id, NULL);
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, both, -1);
+  int length = (int)strspn (system.nodename, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "-");
+  return g_strdup_printf ("%.*s-%.8s", MIN (length, 12), system.nodename, hash);
+}
 
 /**
  * inf_paths_state_dir:
  *
  * Returns: (transfer full): the directory that holds all state of this user's node:
- *   `$INFINITY_HOME`, else `infinity` below `$XDG_STATE_HOME`. It may not exist yet.
+ *   `$INFINITY_HOME`, else `$XDG_STATE_HOME/infinity`. If the latter is on a network file system,
+ *   each machine has its own subdirectory, `HOST-HASH`. It may not exist yet.
  */
 char *
 inf_paths_state_dir (void)
@@ -18,7 +79,9 @@ inf_paths_state_dir (void)
 
   if (home && *home)
     return g_canonicalize_filename (home, NULL);
-  return g_build_filename (g_get_user_state_dir (), "infinity", NULL);
+  g_autofree char *dir = g_build_filename (g_get_user_state_dir (), "infinity", NULL);
+  g_autofree char *machine = is_on_network (dir) ? make_machine_name () : NULL;
+  return g_build_filename (dir, machine, NULL);
 }
 
 /**

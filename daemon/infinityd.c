@@ -204,9 +204,11 @@ main (int argc, char **argv)
   g_autoptr (GError) error = NULL;
 
   setlocale (LC_CTYPE, "");
-  g_option_context_set_summary (options, "The Infinity node of this user on this machine.\n"
-                                         "State lies in $INFINITY_HOME, else in "
-                                         "$XDG_STATE_HOME/infinity.");
+  g_option_context_set_summary (
+      options,
+      "The Infinity node of this user on this machine.\n"
+      "State lies in $INFINITY_HOME, else in "
+      "$XDG_STATE_HOME/infinity\n(on a network file system, in a subdirectory for each machine).");
   g_option_context_add_main_entries (options, entries, NULL);
   if (!g_option_context_parse (options, &argc, &argv, &error))
     {

@@ -63,6 +63,24 @@ take_connection (GDBusServer *server, GDBusConnection *connection, gpointer user
   return TRUE;
 }
 
+/* The lock file has the name of the host that holds it. */
+static void
+set_locked_error (int lock_fd, const char *socket_path, GError **error)
+{
+  char host[256] = "";
+
+  if (pread (lock_fd, host, sizeof host - 1, 0) > 0 && g_str_is_ascii (host)
+      && !g_str_equal (host, g_get_host_name ()))
+    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
+                 "infinityd is already running at %s on the machine %s; give each machine its own "
+                 "INFINITY_HOME",
+                 socket_path, host);
+  else
+    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
+                 "infinityd is already running at %s; “infinity daemon stop” ends that one",
+                 socket_path);
+}
+
 static int
 take_lock (const char *socket_path, GError **error)
 {
@@ -76,12 +94,13 @@ take_lock (const char *socket_path, GError **error)
     }
   if (flock (fd, LOCK_EX | LOCK_NB) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "infinityd is already running at %s; “infinity daemon stop” ends that one",
-                   socket_path);
+      set_locked_error (fd, socket_path, error);
       close (fd);
       return -1;
     }
+  const char *host = g_get_host_name ();
+  if (ftruncate (fd, 0) != 0 || write (fd, host, strlen (host)) < 0)
+    g_debug ("cannot write %s: %s", lock_path, g_strerror (errno));
   return fd;
 }
 
