@@ -1,18 +1,14 @@
 #include "common/inf-db.h"
 
-#include "common/inf-db-disk.h"
+#include "common/inf-damaged-file.h"
+#include "common/inf-db-sync.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
-#include <fcntl.h>
+#include <glib/gstdio.h>
 #include <string.h>
-#include <unistd.h>
 
-/* EXCLUSIVE: two nodes on one account would make two entries of one number, which is what double
- * spending is. NORMAL: inf-db-disk.c syncs when somebody waits for it. */
-static const char settings[] = "PRAGMA locking_mode = EXCLUSIVE;"
-                               "PRAGMA journal_mode = WAL;"
-                               "PRAGMA synchronous = NORMAL;"
+static const char settings[] = "PRAGMA synchronous = NORMAL;"
                                "PRAGMA temp_store = MEMORY;"
                                "PRAGMA foreign_keys = ON;"
                                "PRAGMA cell_size_check = ON;";
@@ -22,10 +18,26 @@ static const char settings[] = "PRAGMA locking_mode = EXCLUSIVE;"
 struct _InfDb
 {
   sqlite3 *db;
+  InfDbSync *sync; /* NULL while the file is being opened */
   char *path;
   const InfDbSchema *schema;
   GHashTable *statements; /* SQL → sqlite3_stmt, prepared once */
 };
+
+/* SQLite's lock only keeps other processes out. Two users of one ledger would sign two entries with
+ * the same number, which is double spending. */
+G_LOCK_DEFINE_STATIC (open_paths);
+static GSList *open_paths;
+
+static gboolean
+is_out_of_space (InfDb *db)
+{
+  int code = sqlite3_errcode (db->db), saved = sqlite3_system_errno (db->db);
+
+  return code == SQLITE_FULL
+         || ((code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
+             && (saved == ENOSPC || saved == EDQUOT));
+}
 
 /**
  * inf_db_fail:
@@ -46,7 +58,20 @@ inf_db_fail (InfDb *db, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "the file is closed");
       return FALSE;
     }
-  switch (sqlite3_errcode (db->db) & 0xff)
+  if (sqlite3_extended_errcode (db->db) == SQLITE_CONSTRAINT_COMMITHOOK)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+                   "cannot save %s after a disk error; check the disk and restart infinityd",
+                   db->path);
+      return FALSE;
+    }
+  if (is_out_of_space (db))
+    {
+      code = INF_ERROR_TOO_LARGE;
+      if (db->sync)
+        inf_db_sync_set_full (db->sync);
+    }
+  switch (sqlite3_errcode (db->db))
     {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
@@ -56,11 +81,11 @@ inf_db_fail (InfDb *db, GError **error)
       return FALSE;
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
+      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s%s", db->schema->what, db->path,
+                   sqlite3_errmsg (db->db), db->sync ? "; restart infinityd to move it aside" : "");
+      return FALSE;
     case SQLITE_CONSTRAINT:
       code = INF_ERROR_CORRUPT;
-      break;
-    case SQLITE_FULL:
-      code = INF_ERROR_TOO_LARGE;
       break;
     default:
       break;
@@ -245,95 +270,208 @@ read_number (InfDb *db, const char *sql, gint64 *ret_number, GError **error)
   return TRUE;
 }
 
-static gboolean
-create_schema (InfDb *db, GError **error)
-{
-  g_autofree char *mark = g_strdup_printf ("PRAGMA application_id = %d; PRAGMA user_version = %d;",
-                                           db->schema->application_id, SCHEMA_VERSION);
-
-  return inf_db_begin (db, error)
-         && inf_db_end (db, inf_db_run (db, db->schema->sql, error) && inf_db_run (db, mark, error),
-                        error);
-}
-
-static gboolean
-ensure_schema (InfDb *db, GError **error)
-{
-  gint64 version, application_id, n_tables;
-
-  if (!read_number (db, "PRAGMA user_version", &version, error)
-      || !read_number (db, "PRAGMA application_id", &application_id, error)
-      || !read_number (db, "SELECT count(*) FROM sqlite_schema", &n_tables, error))
-    return FALSE;
-  if (version == 0 && n_tables == 0)
-    return create_schema (db, error);
-  if (application_id != db->schema->application_id)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is no %s", db->path, db->schema->what);
-  else if (version != SCHEMA_VERSION)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "%s %s was written by another version of Infinity", db->schema->what, db->path);
-  else
-    return TRUE;
-  return FALSE;
-}
-
-/* SQLite gives its journal the mode of the file itself. */
-static gboolean
-create_file (const char *path, const char *what, GError **error)
-{
-  int fd = open (path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-
-  if (fd < 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s %s: %s", what, path, g_strerror (errno));
-      return FALSE;
-    }
-  close (fd);
-  return TRUE;
-}
-
 static void
 statement_free (gpointer statement)
 {
   sqlite3_finalize (statement);
 }
 
+static InfDb *
+db_new (const char *path, const InfDbSchema *schema)
+{
+  InfDb *db = g_new0 (InfDb, 1);
+
+  db->path = g_canonicalize_filename (path, NULL);
+  db->schema = schema;
+  db->statements = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, statement_free);
+  return db;
+}
+
+static void
+disconnect (InfDb *db)
+{
+  g_hash_table_remove_all (db->statements);
+  if (db->sync)
+    inf_db_sync_free (g_steal_pointer (&db->sync));
+  else
+    sqlite3_close (db->db);
+  db->db = NULL;
+}
+
+/* Returns: (transfer full) (nullable): an empty database in memory */
+static InfDb *
+make_template (const char *path, const InfDbSchema *schema, GError **error)
+{
+  g_autoptr (InfDb) db = db_new (path, schema);
+  g_autofree char *sql
+      = g_strdup_printf ("PRAGMA application_id = %d; PRAGMA user_version = %d; %s",
+                         schema->application_id, SCHEMA_VERSION, schema->sql);
+
+  sqlite3_open (":memory:", &db->db);
+  return inf_db_run (db, sql, error) ? g_steal_pointer (&db) : NULL;
+}
+
+/* The file appears complete or not at all, so an empty one is known to be damaged. */
+static gboolean
+create_if_missing (InfDb *template, GError **error)
+{
+  g_autoptr (GError) local_error = NULL;
+
+  if (g_file_test (template->path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  g_autoptr (GBytes) bytes = inf_db_serialize (template, error);
+  if (!bytes)
+    return FALSE;
+  /* SQLite would apply the WAL of a file that was deleted. */
+  g_autofree char *wal = g_strconcat (template->path, "-wal", NULL);
+  g_unlink (wal);
+  if (g_file_set_contents_full (
+          template->path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
+          G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &local_error))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create %s: %s", template->path,
+               local_error->message);
+  return FALSE;
+}
+
+/* Returns: (transfer full) (nullable): the first value that @sql selects */
+static char *
+read_text (InfDb *db, const char *sql, GError **error)
+{
+  g_autoptr (InfDbStatement) statement = inf_db_prepare (db, sql, error);
+
+  if (!statement || !inf_db_step (db, statement, NULL, error))
+    return NULL;
+  const char *text = (const char *)sqlite3_column_text (statement, 0);
+  return g_utf8_make_valid (text ? text : "", -1);
+}
+
+static gboolean
+report_damage (InfDb *db, const char *reason, GError **error)
+{
+  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->what, db->path,
+               reason);
+  return FALSE;
+}
+
+/* Reads the whole file. Damage is reported as INF_ERROR_CORRUPT. */
+static gboolean
+check_file (InfDb *db, InfDb *template, GError **error)
+{
+  static const char list_schema[]
+      = "SELECT group_concat (sql) FROM (SELECT sql FROM sqlite_schema ORDER BY name)";
+  gint64 version, application_id;
+
+  if (!inf_db_run (db, settings, error) || !read_number (db, "PRAGMA user_version", &version, error)
+      || !read_number (db, "PRAGMA application_id", &application_id, error))
+    return FALSE;
+  if (application_id != db->schema->application_id || version <= 0)
+    return report_damage (db, "the file is empty or of another kind", error);
+  if (version != SCHEMA_VERSION)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                   "%s %s was written by another version of Infinity", db->schema->what, db->path);
+      return FALSE;
+    }
+  g_autofree char *expected = read_text (template, list_schema, error);
+  g_autofree char *found = expected ? read_text (db, list_schema, error) : NULL;
+  if (!found)
+    return FALSE;
+  if (!g_str_equal (found, expected))
+    return report_damage (db, "unexpected tables", error);
+  g_autofree char *verdict = read_text (db, "PRAGMA integrity_check (1)", error);
+  return verdict
+         && (g_str_equal (verdict, "ok")
+             || report_damage (db, g_strdelimit (verdict, "\n", ' '), error));
+}
+
+static gboolean
+connect_to_file (InfDb *db, InfDb *template, GError **error)
+{
+  g_autoptr (GError) local_error = NULL;
+
+  if (!create_if_missing (template, error))
+    return FALSE;
+  if (sqlite3_open_v2 (db->path, &db->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_FULLMUTEX, INF_DB_VFS)
+      != SQLITE_OK)
+    return inf_db_fail (db, error);
+  /* A file that fails the check is not changed. */
+  sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, TRUE, NULL);
+  if (!check_file (db, template, &local_error))
+    {
+      /* SQLite's code for an invalid format number in the header */
+      if (sqlite3_errcode (db->db) == SQLITE_ERROR)
+        local_error->code = INF_ERROR_CORRUPT;
+      g_propagate_error (error, g_steal_pointer (&local_error));
+      return FALSE;
+    }
+  if (!inf_db_run (db, "PRAGMA journal_mode = WAL; PRAGMA user_version", error))
+    return FALSE;
+  int code = inf_db_sync_new (db->db, &db->sync);
+  if (code != SQLITE_OK)
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot open %s: %s", db->path,
+                 sqlite3_errstr (code));
+  return code == SQLITE_OK;
+}
+
+static gboolean
+claim_path (InfDb *db, GError **error)
+{
+  G_LOCK (open_paths);
+  gboolean is_free = !g_slist_find_custom (open_paths, db->path, (GCompareFunc)strcmp);
+  if (is_free)
+    open_paths = g_slist_prepend (open_paths, db->path);
+  G_UNLOCK (open_paths);
+  if (!is_free)
+    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s %s is already open", db->schema->what,
+                 db->path);
+  return is_free;
+}
+
 /**
  * inf_db_open:
- * @path: the file, made when it is missing
+ * @path: the file, created with mode 0600 if it is missing
  * @schema: what it is to be; a constant
  * @error: as inf_db_fail(); #INF_ERROR_UNSUPPORTED when its schema has another version
+ *
+ * Checks the whole file. A damaged one is moved aside with a warning, and replaced by an empty one.
  *
  * Returns: (transfer full) (nullable): the open database
  */
 InfDb *
 inf_db_open (const char *path, const InfDbSchema *schema, GError **error)
 {
-  if (!create_file (path, schema->what, error))
-    return NULL;
+  g_autoptr (InfDb) template = make_template (path, schema, error);
+  g_autoptr (InfDb) db = db_new (path, schema);
+  g_autoptr (GError) local_error = NULL;
 
-  g_autoptr (InfDb) db = g_new0 (InfDb, 1);
-  db->path = g_strdup (path);
-  db->schema = schema;
-  db->statements = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, statement_free);
-  if (sqlite3_open_v2 (path, &db->db, SQLITE_OPEN_READWRITE, inf_db_disk_get_vfs_name ())
-      != SQLITE_OK)
+  if (!template || !claim_path (db, error))
+    return NULL;
+  if (connect_to_file (db, template, &local_error))
+    return g_steal_pointer (&db);
+  if (!g_error_matches (local_error, INF_ERROR, INF_ERROR_CORRUPT))
     {
-      inf_db_fail (db, error);
+      g_propagate_error (error, g_steal_pointer (&local_error));
       return NULL;
     }
-  if (!inf_db_run (db, settings, error) || !ensure_schema (db, error))
+  disconnect (db);
+  if (!inf_damaged_file_move_aside (db->path, local_error->message, error)
+      || !connect_to_file (db, template, error))
     return NULL;
   return g_steal_pointer (&db);
 }
 
+/* Blocks until all commits are on disk. */
 void
 inf_db_close (InfDb *db)
 {
   if (!db)
     return;
+  disconnect (db);
+  G_LOCK (open_paths);
+  open_paths = g_slist_remove (open_paths, db->path);
+  G_UNLOCK (open_paths);
   g_hash_table_unref (db->statements);
-  sqlite3_close (db->db);
   g_free (db->path);
   g_free (db);
 }

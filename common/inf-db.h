@@ -8,9 +8,8 @@ G_BEGIN_DECLS
 /**
  * InfDb:
  *
- * An SQLite file. Used by one thread at a time, by one process as long as it is open. Nobody waits
- * for the disk: a thread writes what was committed. Whoever needs to be sure that it is there, as
- * he is about to tell somebody, asks inf_db_when_saved().
+ * An SQLite file, used by one thread at a time and locked against other processes. A commit does
+ * not wait for the disk: call inf_db_when_saved() before telling anyone about it.
  */
 typedef struct _InfDb InfDb;
 
@@ -39,7 +38,7 @@ InfDb *inf_db_open (const char *path, const InfDbSchema *schema, GError **error)
 void inf_db_close (InfDb *db);
 void inf_db_when_saved (InfDbSavedFunc saved, gpointer user_data);
 gboolean inf_db_wait_saved (void);
-gboolean inf_db_is_stuck (void);
+gboolean inf_db_is_disk_full (void);
 
 GBytes *inf_db_serialize (InfDb *db, GError **error);
 gboolean inf_db_run (InfDb *db, const char *sql, GError **error);

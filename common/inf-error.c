@@ -95,3 +95,12 @@ inf_error_is_cancelled (const GError *error)
   return g_error_matches (error, INF_ERROR, INF_ERROR_CANCELLED)
          || g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED);
 }
+
+/* Returns: whether @error is one that a decoder reports for bad data */
+gboolean
+inf_error_is_malformed (const GError *error)
+{
+  return g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
+         || g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT)
+         || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+}

@@ -60,5 +60,6 @@ gboolean inf_error_is_not_found (const GError *error);
 gboolean inf_error_is_refused (const GError *error);
 gboolean inf_error_is_unreachable (const GError *error);
 gboolean inf_error_is_cancelled (const GError *error);
+gboolean inf_error_is_malformed (const GError *error);
 
 G_END_DECLS

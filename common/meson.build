@@ -1,7 +1,9 @@
 common_lib = static_library('inf-common',
   'inf-autostart.c',
   'inf-base32.c',
+  'inf-clock.c',
   'inf-copy.c',
+  'inf-damaged-file.c',
   'inf-environment.c',
   'inf-error.c',
   'inf-job-file.c',
@@ -27,7 +29,7 @@ common_dep = declare_dependency(
 # Apart, so that clients need no SQLite.
 db_lib = static_library('inf-db',
   'inf-db.c',
-  'inf-db-disk.c',
+  'inf-db-sync.c',
   dependencies: [common_dep, sqlite_dep, threads_dep])
 
 db_dep = declare_dependency(

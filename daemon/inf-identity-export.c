@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-sealed-identity.h"
 #include "discovery/identity/inf-secret-file.h"
 
+#include <glib/gstdio.h>
 #include <string.h>
 
 #define LEDGER_PREFIX "ledger-"
@@ -132,6 +133,9 @@ inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **err
                        "“%s” does not belong into an exported identity", name);
           return FALSE;
         }
+      /* SQLite would apply the WAL of the file that is replaced. */
+      g_autofree char *wal = g_strconcat (state_dir, "/", name, "-wal", NULL);
+      g_unlink (wal);
       if (!inf_secret_file_save (state_dir, name, bytes, error))
         return FALSE;
     }

@@ -1,6 +1,8 @@
 #include "daemon/inf-identity-private.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "daemon/inf-identity-export.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
@@ -96,7 +98,12 @@ inf_identity_load (const char *state_dir, GError **error)
   if (!inf_lockout_load (&self->lockout, state_dir, error))
     return NULL;
   self->file = inf_identity_file_load (path, &local_error);
-  if (!self->file && !inf_error_is_not_found (local_error))
+  if (inf_error_is_malformed (local_error))
+    {
+      if (!inf_damaged_file_move_aside (path, local_error->message, error))
+        return NULL;
+    }
+  else if (!self->file && !inf_error_is_not_found (local_error))
     {
       g_propagate_error (error, g_steal_pointer (&local_error));
       return NULL;
@@ -216,13 +223,24 @@ inf_identity_adopt (InfIdentity *self, InfIdentityFile *file, InfKeypair *keypai
  * @identity: an identity
  * @error: as inf_identity_require_unlocked()
  *
- * Makes the identity of a machine that has none, without a passphrase.
+ * Creates an identity without a passphrase if the node never had one. Only the user may replace a
+ * lost identity, because the grid membership and the credits belong to it.
  */
 gboolean
 inf_identity_ensure (InfIdentity *identity, GError **error)
 {
   if (identity->file)
     return inf_identity_require_unlocked (identity, error);
+  if (inf_damaged_file_exists (identity->state_dir, FILE_NAME)
+      || inf_identity_export_has_account (identity->state_dir))
+    {
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_NOT_FOUND,
+          "this node's identity is damaged or missing; restore %s/" FILE_NAME
+          " from a backup, or run “infinity identity import” or “infinity identity create”",
+          identity->state_dir);
+      return FALSE;
+    }
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   return inf_identity_adopt (identity, inf_identity_file_new_plain (keypair, ""), keypair, error);
 }

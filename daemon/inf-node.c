@@ -1,5 +1,6 @@
 #include "daemon/inf-node-private.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "grid/mpi/inf-open-mpi.h"
@@ -240,6 +241,11 @@ inf_node_load_membership (InfNode *self, GError **error)
     return inf_node_take_membership (self, membership, error);
   if (inf_error_is_not_found (local_error))
     return TRUE;
+  if (inf_error_is_malformed (local_error))
+    {
+      g_autofree char *path = in_state_dir (self, "membership");
+      return inf_damaged_file_move_aside (path, local_error->message, error);
+    }
   g_propagate_error (error, g_steal_pointer (&local_error));
   return FALSE;
 }

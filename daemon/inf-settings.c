@@ -1,5 +1,6 @@
 #include "daemon/inf-settings.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "grid/host/inf-host-policy.h"
 
@@ -291,6 +292,26 @@ report_unknown_keys (GKeyFile *file)
     }
 }
 
+/* A typing error is for the user to correct, but nobody types a file that is not text. Hosting is
+ * turned off because the owner's limits are lost. */
+static gboolean
+replace_if_damaged (const char *state_dir, GError **error)
+{
+  g_autofree char *path = settings_path (state_dir);
+  g_autoptr (GKeyFile) file = g_key_file_new ();
+  g_autofree char *text = NULL;
+  InfSettings settings = defaults;
+  gsize size;
+
+  if (!g_file_get_contents (path, &text, &size, NULL) || g_utf8_validate_len (text, size, NULL)
+      || (strlen (text) == size
+          && g_key_file_load_from_data (file, text, size, G_KEY_FILE_NONE, NULL)))
+    return TRUE;
+  settings.hosting = FALSE;
+  return inf_damaged_file_move_aside (path, "the settings are not text", error)
+         && inf_settings_save (&settings, state_dir, error);
+}
+
 /**
  * inf_settings_load:
  * @settings: (out caller-allocates): the settings; where the file is silent, the defaults
@@ -305,6 +326,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   g_autoptr (GError) local_error = NULL;
   InfSettings read = defaults;
 
+  if (!replace_if_damaged (state_dir, error))
+    return FALSE;
   if (!g_key_file_load_from_file (file, path, G_KEY_FILE_NONE, &local_error)
       && !g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
     {

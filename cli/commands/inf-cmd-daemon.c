@@ -1,7 +1,9 @@
 #include "client/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "common/inf-paths.h"
 
 /* infinityd settles its leases first, for which peers have to answer. */
 #define QUIT_TIMEOUT_MS 60000
@@ -10,7 +12,11 @@ static int
 run_start (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = inf_client_connect (error);
+  g_autofree char *state_dir = inf_paths_state_dir ();
+  g_auto (GStrv) warnings = inf_damaged_file_list_warnings (state_dir);
 
+  for (guint i = 0; warnings[i]; i++)
+    inf_terminal_message ("Warning: %s", warnings[i]);
   return client ? INF_EXIT_SUCCESS : INF_EXIT_UNREACHABLE;
 }
 

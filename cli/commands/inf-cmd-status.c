@@ -4,6 +4,7 @@
 #include "cli/inf-port-report.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-damaged-file.h"
 
 #include <string.h>
 
@@ -131,6 +132,12 @@ collect_node (GVariantDict *row, InfClient *client, GError **error)
   g_variant_dict_insert (row, "is-founder", "b", inf_dbus_node1_get_is_founder (node));
   g_variant_dict_insert (row, "peers-alive", "u", inf_dbus_node1_get_peers_alive (node));
   g_variant_dict_insert (row, "port", "u", (guint32)inf_dbus_node1_get_port (node));
+  if (inf_dbus_node1_get_state_directory (node))
+    {
+      g_auto (GStrv) warnings
+          = inf_damaged_file_list_warnings (inf_dbus_node1_get_state_directory (node));
+      g_variant_dict_insert (row, "warnings", "^as", warnings);
+    }
   capabilities = inf_dbus_node1_get_capabilities (node);
   if (capabilities)
     g_variant_dict_insert_value (row, "capabilities", capabilities);
@@ -195,6 +202,16 @@ print_shortcomings (GVariant *row)
                             *mend ? "; to mend it: " : "", mend);
 }
 
+static void
+print_warnings (GVariant *row)
+{
+  g_autofree const char **warnings = NULL;
+
+  g_variant_lookup (row, "warnings", "^a&s", &warnings);
+  for (guint i = 0; warnings && warnings[i]; i++)
+    inf_terminal_message ("Warning: %s", warnings[i]);
+}
+
 /* Whoever sends a file waits for an answer. */
 static void
 print_offers (InfClient *client)
@@ -236,6 +253,7 @@ run_status (char **arguments, GError **error)
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {
+      print_warnings (row);
       print_shortcomings (row);
       print_offers (client);
       inf_port_report_print (inf_client_get_node (client, NULL));

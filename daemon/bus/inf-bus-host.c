@@ -1,5 +1,6 @@
 #include "daemon/bus/inf-bus-views.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "daemon/bus/inf-policy-dictionary.h"
 #include "inf-dbus.h"
@@ -202,8 +203,9 @@ describe_request (const InfRequest *request)
   g_variant_dict_insert (&dict, "seconds", "u", (guint32)MIN (seconds, G_MAXUINT32));
   g_variant_dict_insert (&dict, "price", "t", request->price_ucredits);
   g_variant_dict_insert (&dict, "worth", "t", request->price_ucredits * seconds);
-  g_variant_dict_insert (&dict, "asked-unix", "x", request->asked_unix_us);
-  g_variant_dict_insert (&dict, "expires-unix", "x", request->expires_unix_us);
+  gint64 boot_unix_us = inf_clock_get_boot_unix_us ();
+  g_variant_dict_insert (&dict, "asked-unix", "x", boot_unix_us + request->asked_us);
+  g_variant_dict_insert (&dict, "expires-unix", "x", boot_unix_us + request->expires_us);
   return g_variant_dict_end (&dict);
 }
 

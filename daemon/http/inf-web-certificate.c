@@ -1,5 +1,6 @@
 #include "daemon/http/inf-web-certificate.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-sha256.h"
 
@@ -86,8 +87,9 @@ inf_web_certificate_load (const char *state_dir, GError **error)
 {
   g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
   g_autoptr (GError) local_error = NULL;
+  gboolean is_old = g_file_test (path, G_FILE_TEST_EXISTS);
 
-  if (!g_file_test (path, G_FILE_TEST_EXISTS))
+  if (!is_old)
     {
       g_autofree char *pem = make_pem ();
       if (pem)
@@ -96,6 +98,9 @@ inf_web_certificate_load (const char *state_dir, GError **error)
     }
   GTlsCertificate *certificate
       = local_error ? NULL : g_tls_certificate_new_from_file (path, &local_error);
+  if (is_old && g_error_matches (local_error, G_TLS_ERROR, G_TLS_ERROR_BAD_CERTIFICATE)
+      && inf_damaged_file_move_aside (path, local_error->message, NULL))
+    return inf_web_certificate_load (state_dir, error);
   if (!certificate)
     g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
   return certificate;

@@ -1,6 +1,7 @@
 #include "daemon/http/inf-web-key.h"
 
 #include "common/inf-base32.h"
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
 
@@ -83,9 +84,9 @@ make_secret (const char *path, GError **error)
 /**
  * inf_web_key_load:
  * @state_dir: the node's state directory
- * @error: #INF_ERROR_INVALID for a file that holds no secret, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): this node's key, made when there is none
+ * Returns: (transfer full) (nullable): this node's key, created if it is missing or damaged
  */
 InfWebKey *
 inf_web_key_load (const char *state_dir, GError **error)
@@ -103,9 +104,9 @@ inf_web_key_load (const char *state_dir, GError **error)
       bytes = inf_base32_decode (secret, &size_bytes);
       if (!bytes || size_bytes != SECRET_BYTES)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "%s holds no token; a new one is made when it is removed", path);
-          return NULL;
+          g_clear_pointer (&secret, g_free);
+          if (inf_damaged_file_move_aside (path, "invalid HTTP token", error))
+            secret = make_secret (path, error);
         }
     }
   else if (g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT))

@@ -1,5 +1,6 @@
 #include "daemon/owner/inf-approval.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 
 /* A client gives a host ten seconds for an answer. */
@@ -131,11 +132,11 @@ static gboolean on_expiry (gpointer user_data);
 static void
 arm_expiry (InfApproval *self)
 {
-  gint64 expiry_unix_us = inf_request_book_next_expiry_unix_us (self->book);
-  gint64 wait_ms = (expiry_unix_us - g_get_real_time ()) / 1000 + 1;
+  gint64 expiry_us = inf_request_book_next_expiry_us (self->book);
+  gint64 wait_ms = (expiry_us - inf_clock_get_boottime_us ()) / 1000 + 1;
 
   g_clear_handle_id (&self->expiry_timer, g_source_remove);
-  if (expiry_unix_us > 0)
+  if (expiry_us > 0)
     self->expiry_timer = g_timeout_add ((guint)CLAMP (wait_ms, 0, G_MAXINT32), on_expiry, self);
 }
 
@@ -146,7 +147,8 @@ on_expiry (gpointer user_data)
   GPtrArray *open = inf_request_book_list (self->book);
 
   self->expiry_timer = 0;
-  while (open->len > 0 && ((InfRequest *)open->pdata[0])->expires_unix_us <= g_get_real_time ())
+  while (open->len > 0
+         && ((InfRequest *)open->pdata[0])->expires_us <= inf_clock_get_boottime_us ())
     {
       guint64 id = ((InfRequest *)open->pdata[0])->id;
       Waiting *waiting;
@@ -179,7 +181,8 @@ on_lease_asked (InfLinkCall *call, const InfLeaseRequest *lease, const char *cli
 
   if (self->settings->clients != INF_ADMIT_ASK || inf_settings_allows (self->settings, client))
     return TRUE;
-  switch (inf_request_book_ask (self->book, &asked, g_get_real_time (), &request, &is_new))
+  switch (
+      inf_request_book_ask (self->book, &asked, inf_clock_get_boottime_us (), &request, &is_new))
     {
     case INF_REQUEST_PASSES:
       inf_request_book_use (self->book, client);
@@ -295,7 +298,7 @@ inf_approval_answer (InfApproval *requests, guint64 id, gboolean accepts, GError
 {
   Waiting *waiting;
 
-  if (!inf_request_book_answer (requests->book, id, accepts, g_get_real_time ()))
+  if (!inf_request_book_answer (requests->book, id, accepts, inf_clock_get_boottime_us ()))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                            "this request is answered, withdrawn or expired already");

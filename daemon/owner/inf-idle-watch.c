@@ -109,11 +109,12 @@ ask_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
   if (!owner)
     return FALSE;
   g_autoptr (GVariant) hint = g_dbus_proxy_get_cached_property (watch->logind, "IdleHint");
-  g_autoptr (GVariant) since = g_dbus_proxy_get_cached_property (watch->logind, "IdleSinceHint");
+  g_autoptr (GVariant) since
+      = g_dbus_proxy_get_cached_property (watch->logind, "IdleSinceHintMonotonic");
   if (!hint || !g_variant_is_of_type (hint, G_VARIANT_TYPE_BOOLEAN) || !since
       || !g_variant_is_of_type (since, G_VARIANT_TYPE_UINT64))
     return FALSE;
-  gint64 idle_us = g_get_real_time () - (gint64)g_variant_get_uint64 (since);
+  gint64 idle_us = g_get_monotonic_time () - (gint64)g_variant_get_uint64 (since);
   *ret_idle_s = g_variant_get_boolean (hint) ? MAX (idle_us, 0) / G_USEC_PER_SEC : 0;
   return TRUE;
 }

@@ -11,7 +11,7 @@
 typedef struct
 {
   gboolean accepts;
-  gint64 until_unix_us;
+  gint64 until_us;
 } Answer;
 
 struct _InfRequestBook
@@ -52,11 +52,11 @@ inf_request_book_free (InfRequestBook *book)
 }
 
 static const Answer *
-answer_for (InfRequestBook *book, const InfPeerId *client, gint64 now_unix_us)
+answer_for (InfRequestBook *book, const InfPeerId *client, gint64 now_us)
 {
   const Answer *answer = g_hash_table_lookup (book->answers, client);
 
-  if (answer && answer->until_unix_us <= now_unix_us)
+  if (answer && answer->until_us <= now_us)
     {
       g_hash_table_remove (book->answers, client);
       return NULL;
@@ -81,7 +81,7 @@ find_open (InfRequestBook *book, const InfRequest *asked)
 }
 
 static InfRequest *
-add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us)
+add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_us)
 {
   InfRequest *request = g_new0 (InfRequest, 1);
 
@@ -89,8 +89,8 @@ add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us)
   request->id = ++book->last_id;
   request->client_name = g_strdup (asked->client_name);
   request->program = g_strdup (asked->program);
-  request->asked_unix_us = now_unix_us;
-  request->expires_unix_us = now_unix_us + INF_REQUEST_LIFETIME_US;
+  request->asked_us = now_us;
+  request->expires_us = now_us + INF_REQUEST_LIFETIME_US;
   g_ptr_array_add (book->open, request);
   return request;
 }
@@ -99,17 +99,17 @@ add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us)
  * inf_request_book_ask:
  * @book: a book
  * @asked: what is asked; id and times are ignored
- * @now_unix_us: the time
+ * @now_us: the boot time
  * @ret_request: (out) (transfer none): the open question, of %INF_REQUEST_OPEN
  * @ret_is_new: (out): whether the owner has not been asked this yet
  *
  * Returns: whether the owner has said yes or no lately, or is to be asked
  */
 InfRequestVerdict
-inf_request_book_ask (InfRequestBook *book, const InfRequest *asked, gint64 now_unix_us,
+inf_request_book_ask (InfRequestBook *book, const InfRequest *asked, gint64 now_us,
                       const InfRequest **ret_request, gboolean *ret_is_new)
 {
-  const Answer *answer = answer_for (book, &asked->client, now_unix_us);
+  const Answer *answer = answer_for (book, &asked->client, now_us);
   InfRequest *request = find_open (book, asked);
 
   if (answer)
@@ -117,7 +117,7 @@ inf_request_book_ask (InfRequestBook *book, const InfRequest *asked, gint64 now_
   *ret_is_new = !request;
   if (!request && book->open->len >= INF_REQUEST_MAX_OPEN)
     return INF_REQUEST_TOO_MANY;
-  *ret_request = request ? request : add_request (book, asked, now_unix_us);
+  *ret_request = request ? request : add_request (book, asked, now_us);
   return INF_REQUEST_OPEN;
 }
 
@@ -135,14 +135,14 @@ inf_request_book_get (InfRequestBook *book, guint64 id)
  * @book: a book
  * @id: of an open question
  * @accepts: what the owner says
- * @now_unix_us: the time
+ * @now_us: the boot time
  *
  * The question stays until inf_request_book_remove().
  *
  * Returns: whether there was such a question
  */
 gboolean
-inf_request_book_answer (InfRequestBook *book, guint64 id, gboolean accepts, gint64 now_unix_us)
+inf_request_book_answer (InfRequestBook *book, guint64 id, gboolean accepts, gint64 now_us)
 {
   const InfRequest *request = inf_request_book_get (book, id);
 
@@ -150,7 +150,7 @@ inf_request_book_answer (InfRequestBook *book, guint64 id, gboolean accepts, gin
     return FALSE;
   Answer *answer = g_new0 (Answer, 1);
   answer->accepts = accepts;
-  answer->until_unix_us = now_unix_us + (accepts ? INF_REQUEST_YES_US : INF_REQUEST_NO_US);
+  answer->until_us = now_us + (accepts ? INF_REQUEST_YES_US : INF_REQUEST_NO_US);
   g_hash_table_replace (book->answers, inf_peer_id_copy (&request->client), answer);
   return TRUE;
 }
@@ -188,13 +188,13 @@ inf_request_book_list (InfRequestBook *book)
 }
 
 /**
- * inf_request_book_next_expiry_unix_us:
+ * inf_request_book_next_expiry_us:
  * @book: a book
  *
  * Returns: when the oldest open question expires; 0 when none is open
  */
 gint64
-inf_request_book_next_expiry_unix_us (InfRequestBook *book)
+inf_request_book_next_expiry_us (InfRequestBook *book)
 {
-  return book->open->len > 0 ? ((InfRequest *)book->open->pdata[0])->expires_unix_us : 0;
+  return book->open->len > 0 ? ((InfRequest *)book->open->pdata[0])->expires_us : 0;
 }

@@ -23,8 +23,8 @@ G_BEGIN_DECLS
  * @memory_bytes: for all of them
  * @duration_us: how long at most
  * @price_ucredits: per node and second
- * @asked_unix_us: when
- * @expires_unix_us: when it is declined by itself
+ * @asked_us: when, in boot time
+ * @expires_us: when it is declined automatically, in boot time
  *
  * One question to the owner.
  */
@@ -38,8 +38,8 @@ typedef struct
   guint64 memory_bytes;
   gint64 duration_us;
   guint64 price_ucredits;
-  gint64 asked_unix_us;
-  gint64 expires_unix_us;
+  gint64 asked_us;
+  gint64 expires_us;
 } InfRequest;
 
 typedef enum
@@ -61,15 +61,15 @@ InfRequestBook *inf_request_book_new (void);
 void inf_request_book_free (InfRequestBook *book);
 
 InfRequestVerdict inf_request_book_ask (InfRequestBook *book, const InfRequest *asked,
-                                        gint64 now_unix_us, const InfRequest **ret_request,
+                                        gint64 now_us, const InfRequest **ret_request,
                                         gboolean *ret_is_new);
 gboolean inf_request_book_answer (InfRequestBook *book, guint64 id, gboolean accepts,
-                                  gint64 now_unix_us);
+                                  gint64 now_us);
 void inf_request_book_use (InfRequestBook *book, const InfPeerId *client);
 void inf_request_book_remove (InfRequestBook *book, guint64 id);
 GPtrArray *inf_request_book_list (InfRequestBook *book);
 const InfRequest *inf_request_book_get (InfRequestBook *book, guint64 id);
-gint64 inf_request_book_next_expiry_unix_us (InfRequestBook *book);
+gint64 inf_request_book_next_expiry_us (InfRequestBook *book);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRequestBook, inf_request_book_free)
 

@@ -580,6 +580,15 @@ keep (InfJob *job, GTask *task, gpointer writer)
   g_task_run_in_thread (thread, write_in_thread);
 }
 
+static gboolean
+has_result (const char *name, gpointer user_data)
+{
+  InfResultWriter *writer = user_data;
+  g_autofree char *path = inf_results_get_path (writer->results, name);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
 /**
  * inf_result_writer_get_keeper:
  * @writer: a writer
@@ -589,7 +598,9 @@ keep (InfJob *job, GTask *task, gpointer writer)
 InfJobKeeper
 inf_result_writer_get_keeper (InfResultWriter *writer)
 {
-  return (InfJobKeeper){ .has = has, .take = take_outputs, .keep = keep, .user_data = writer };
+  return (InfJobKeeper){
+    .has = has, .take = take_outputs, .keep = keep, .has_result = has_result, .user_data = writer
+  };
 }
 
 /**

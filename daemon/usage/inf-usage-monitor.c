@@ -296,7 +296,7 @@ record_lease (InfUsageMonitor *self, InfHostLease *lease)
     .program = (char *)inf_host_lease_get_program (lease),
     .end_reason = (char *)inf_host_lease_get_end_reason (lease),
     .slots = terms->slots,
-    .since_unix_us = terms->signed_unix_us,
+    .since_unix_us = inf_host_lease_get_since_unix_us (lease),
     .ended_unix_us = inf_host_lease_get_ended_unix_us (lease),
     .price_ucredits = terms->price_ucredits,
     .earned_ucredits = inf_host_lease_get_earned_ucredits (lease),

@@ -31,7 +31,7 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
   g_variant_dict_insert (&dict, "slots", "u", terms->slots);
   g_variant_dict_insert (&dict, "state", "s",
                          inf_host_lease_state_to_text (inf_host_lease_get_state (lease)));
-  g_variant_dict_insert (&dict, "since-unix", "x", terms->signed_unix_us);
+  g_variant_dict_insert (&dict, "since-unix", "x", inf_host_lease_get_since_unix_us (lease));
   g_variant_dict_insert (&dict, "ended-unix", "x", inf_host_lease_get_ended_unix_us (lease));
   g_variant_dict_insert (&dict, "end-reason", "s", inf_host_lease_get_end_reason (lease));
   g_variant_dict_insert (&dict, "price", "t", terms->price_ucredits);

@@ -1,5 +1,6 @@
 #include "daemon/views/inf-views.h"
 
+#include "common/inf-damaged-file.h"
 #include "config.h"
 
 /**
@@ -80,6 +81,8 @@ inf_view_describe_node (InfNode *node)
   g_variant_dict_insert (&dict, "grid-id", "s", grid_id);
   g_variant_dict_insert (&dict, "version", "s", INF_VERSION);
   g_variant_dict_insert (&dict, "state-directory", "s", inf_node_get_state_dir (node));
+  g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_state_dir (node));
+  g_variant_dict_insert (&dict, "warnings", "^as", warnings);
   g_variant_dict_insert (&dict, "is-founder", "b",
                          membership && inf_membership_is_founder (membership));
   g_variant_dict_insert (&dict, "peers-alive", "u", inf_view_count_peers (node));

@@ -1,5 +1,6 @@
 #include "discovery/files/inf-owner-files.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/files/inf-file-find-message.h"
@@ -89,8 +90,7 @@ load (InfOwnerFiles *owner_files)
   body = inf_wire_decode (bytes, KIND, TYPE, MAX_SIZE_BYTES, &error);
   if (!body)
     {
-      g_warning ("%s is damaged, the names of files are lost: %s", owner_files->path,
-                 error->message);
+      inf_damaged_file_move_aside (owner_files->path, error->message, NULL);
       return FALSE;
     }
   g_autoptr (GVariant) entries = g_variant_get_child_value (body, 0);
@@ -151,7 +151,11 @@ inf_owner_files_new (const char *path, InfStore *store)
   owner_files->store = inf_store_ref (store);
   owner_files->files
       = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, NULL, file_free);
-  if (load (owner_files))
+  /* A damaged list may refer to objects, and the user may still want to recover it. */
+  g_autofree char *state_dir = g_path_get_dirname (path);
+  g_autofree char *name = g_path_get_basename (path);
+  if (load (owner_files) && !inf_damaged_file_exists (state_dir, name)
+      && !inf_damaged_file_exists (state_dir, "jobs.db"))
     inf_store_sweep (store);
   return owner_files;
 }

@@ -1,5 +1,6 @@
 #include "discovery/files/inf-shared-folders.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-folder-index.h"
 
@@ -231,7 +232,7 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   self->monitors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, monitor_free);
   self->hashing = inf_copy_new ();
   if (saved && !(self->index = inf_folder_index_decode (saved, &error)))
-    g_warning ("%s is damaged, so no folder is shared: %s", self->index_path, error->message);
+    inf_damaged_file_move_aside (self->index_path, error->message, NULL);
   if (!self->index)
     self->index = inf_folder_index_new ((const char *[]){ NULL });
   for (guint i = 0; self->index->roots[i]; i++)

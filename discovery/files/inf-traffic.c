@@ -1,5 +1,6 @@
 #include "discovery/files/inf-traffic.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 
 #include <fcntl.h>
@@ -58,7 +59,12 @@ inf_traffic_new (const char *path)
   if (path && g_file_get_contents (path, &text, NULL, NULL))
     {
       self->month = (guint)g_ascii_strtoull (text, &rest, 10);
-      self->month_bytes = g_ascii_strtoull (rest, NULL, 10);
+      self->month_bytes = g_ascii_strtoull (rest, &rest, 10);
+      if (*rest && *rest != '\n')
+        {
+          inf_damaged_file_move_aside (path, "invalid traffic count", NULL);
+          self->month_bytes = 0;
+        }
     }
   return self;
 }

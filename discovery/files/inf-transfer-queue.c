@@ -1,5 +1,6 @@
 #include "discovery/files/inf-transfer-queue.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-finder.h"
 
@@ -36,7 +37,8 @@ typedef struct
 /* A transfer with what is needed to get on with it. */
 typedef struct
 {
-  InfTransfer told; /* first: what others see */
+  InfTransfer told;    /* first: what others see */
+  gint64 boot_unix_us; /* see inf_clock_take_step_us() */
   InfTransferQueue *transfers;
   GCancellable *cancellable;
   InfFileFinder *finder;    /* NULL once the file is here, or the transfer has ended */
@@ -232,6 +234,7 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   work->told.state = state;
   g_free (work->told.message);
   work->told.message = g_strdup (message);
+  work->told.began_unix_us += inf_clock_take_step_us (&work->boot_unix_us);
   work->told.ended_unix_us = g_get_real_time ();
   g_clear_pointer (&work->finder, inf_file_finder_free);
   g_cancellable_cancel (work->cancellable);
@@ -548,6 +551,7 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
   work->told.object = *object;
   work->told.name = g_strdup (name);
   work->told.from = g_strdup ("");
+  work->boot_unix_us = inf_clock_get_boot_unix_us ();
   work->told.began_unix_us = g_get_real_time ();
   g_ptr_array_add (transfers->works, work);
   return work;

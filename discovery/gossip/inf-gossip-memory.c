@@ -70,7 +70,7 @@ set_array (GArray **array, GArray *value)
  * inf_gossip_memory_begin:
  * @memory: a memory
  * @now_unix_us: the calendar's time
- * @error: #INF_ERROR_FAILED, #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ * @error: #INF_ERROR_FAILED
  *
  * Reads what the runs before have left.
  *

@@ -1,5 +1,6 @@
 #include "discovery/gossip/inf-gossip-state.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
@@ -110,8 +111,8 @@ inf_gossip_state_decode (GBytes *bytes, InfGossipState *ret_state, GError **erro
 /**
  * inf_gossip_state_load:
  * @state_dir: a node's state directory
- * @ret_state: (out): what was saved, all zero where nothing was; left alone on failure
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
+ * @ret_state: (out): what was saved, all zero if the file is missing or damaged
+ * @error: #INF_ERROR_FAILED
  *
  * Returns: whether it is known what was saved
  */
@@ -120,16 +121,19 @@ inf_gossip_state_load (const char *state_dir, InfGossipState *ret_state, GError 
 {
   g_autoptr (GError) local_error = NULL;
   g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, &local_error);
+  g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
 
-  if (bytes)
-    return inf_gossip_state_decode (bytes, ret_state, error);
-  if (inf_error_is_not_found (local_error))
+  if (!bytes && !inf_error_is_not_found (local_error))
     {
-      *ret_state = (InfGossipState){ 0 };
-      return TRUE;
+      g_propagate_error (error, g_steal_pointer (&local_error));
+      return FALSE;
     }
-  g_propagate_error (error, g_steal_pointer (&local_error));
-  return FALSE;
+  if (bytes && inf_gossip_state_decode (bytes, ret_state, &local_error))
+    return TRUE;
+  if (bytes && !inf_damaged_file_move_aside (path, local_error->message, error))
+    return FALSE;
+  *ret_state = (InfGossipState){ 0 };
+  return TRUE;
 }
 
 static GVariant *

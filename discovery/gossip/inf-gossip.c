@@ -1,7 +1,7 @@
 #include "discovery/gossip/inf-gossip-private.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
-#include "discovery/gossip/inf-machine-clock.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
@@ -219,7 +219,7 @@ static void
 notice_absence (InfGossip *self)
 {
   gint64 now_us = g_get_monotonic_time ();
-  gint64 suspended_us = inf_machine_suspended_us ();
+  gint64 suspended_us = inf_clock_get_suspended_us ();
   gint64 slept_us = suspended_us - self->suspended_us, late_us = now_us - self->deadline_us;
 
   self->suspended_us = suspended_us;
@@ -366,7 +366,7 @@ inf_gossip_start (InfGossip *self, GError **error)
   inf_gossip_socket_watch (self->socket, context, (GUnixFDSourceFunc)on_readable, self);
   self->prober = inf_tcp_prober_new (context, inf_gossip_tcp_probed, self);
   self->deadline_us = now_us;
-  self->suspended_us = inf_machine_suspended_us ();
+  self->suspended_us = inf_clock_get_suspended_us ();
   self->interface_watch = inf_interface_watch_new (context, on_interfaces_changed, self);
   refresh (self, now_us);
   return TRUE;

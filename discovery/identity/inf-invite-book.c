@@ -1,6 +1,7 @@
 #include "discovery/identity/inf-invite-book.h"
 
 #include "common/inf-base32.h"
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-sha256.h"
 #include "common/inf-wire.h"
@@ -125,9 +126,10 @@ inf_invite_book_from_bytes (GBytes *bytes, GError **error)
 /**
  * inf_invite_book_load:
  * @state_dir: a node's state directory
- * @error: as inf_invite_book_from_bytes(), or #INF_ERROR_FAILED
+ * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the node's book, an empty one when it has none yet
+ * Returns: (transfer full) (nullable): the node's book, an empty one if the file is missing or
+ *   damaged
  */
 InfInviteBook *
 inf_invite_book_load (const char *state_dir, GError **error)
@@ -136,7 +138,13 @@ inf_invite_book_load (const char *state_dir, GError **error)
   g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, &local_error);
 
   if (bytes)
-    return inf_invite_book_from_bytes (bytes, error);
+    {
+      g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
+      InfInviteBook *book = inf_invite_book_from_bytes (bytes, &local_error);
+      if (!book && inf_damaged_file_move_aside (path, local_error->message, error))
+        book = inf_invite_book_new ();
+      return book;
+    }
   if (inf_error_is_not_found (local_error))
     return inf_invite_book_new ();
   g_propagate_error (error, g_steal_pointer (&local_error));

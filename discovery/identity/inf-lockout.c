@@ -1,5 +1,6 @@
 #include "discovery/identity/inf-lockout.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-secret-file.h"
 
@@ -74,7 +75,7 @@ inf_lockout_fail (InfLockout *lockout, gint64 now_unix_us)
  * inf_lockout_load:
  * @lockout: (out caller-allocates): what was tried in earlier runs
  * @state_dir: the node's state directory
- * @error: #INF_ERROR_FAILED, #INF_ERROR_INVALID
+ * @error: #INF_ERROR_FAILED
  */
 gboolean
 inf_lockout_load (InfLockout *lockout, const char *state_dir, GError **error)
@@ -93,9 +94,10 @@ inf_lockout_load (InfLockout *lockout, const char *state_dir, GError **error)
       g_autofree char *text = g_strndup (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
       if (sscanf (text, "%u %" G_GINT64_FORMAT, &read.failures, &read.last_unix_us) != 2)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s/" FILE_NAME " is damaged",
-                       state_dir);
-          return FALSE;
+          g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
+          if (!inf_damaged_file_move_aside (path, "invalid count of failed unlocks", error))
+            return FALSE;
+          read = (InfLockout){ 0 };
         }
     }
   *lockout = read;

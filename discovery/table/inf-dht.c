@@ -1,5 +1,6 @@
 #include "discovery/table/inf-dht-private.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "discovery/table/inf-dht-codec.h"
 
@@ -191,7 +192,7 @@ inf_dht_save (InfDht *dht, const char *name, GBytes *row)
 gboolean
 inf_dht_check_ready (InfDht *dht, GError **error)
 {
-  if (!dht->error && dht->core && dht->backlog_timer == 0 && !inf_db_is_stuck ())
+  if (!dht->error && dht->core && dht->backlog_timer == 0 && !inf_db_is_disk_full ())
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "the table is not ready there");
   return FALSE;
@@ -481,6 +482,7 @@ typedef struct
   char *path;
   InfDhtReplica *replica;
   InfDb *db;
+  InfDhtReplica *empty_replica; /* replaces it if the file has an invalid row */
   GBytes *proof;
 } Store;
 
@@ -490,6 +492,7 @@ store_free (gpointer data)
   Store *store = data;
 
   inf_dht_replica_free (store->replica);
+  inf_dht_replica_free (store->empty_replica);
   inf_db_close (store->db);
   if (store->proof)
     g_bytes_unref (store->proof);
@@ -498,8 +501,20 @@ store_free (gpointer data)
 }
 
 static gboolean
+start_afresh (Store *store, const char *reason, GError **error)
+{
+  g_clear_pointer (&store->db, inf_db_close);
+  g_clear_pointer (&store->proof, g_bytes_unref);
+  inf_dht_replica_free (store->replica);
+  store->replica = g_steal_pointer (&store->empty_replica);
+  return inf_damaged_file_move_aside (store->path, reason, error)
+         && (store->db = inf_db_open (store->path, &schema, error));
+}
+
+static gboolean
 read_rows (Store *store, GError **error)
 {
+  g_autoptr (GError) damage = NULL;
   g_autoptr (InfDbStatement) statement = NULL;
   gboolean has_row;
 
@@ -515,8 +530,11 @@ read_rows (Store *store, GError **error)
         return TRUE;
       if (name && g_str_equal (name, INF_DHT_PROOF_ROW))
         store->proof = g_steal_pointer (&row);
-      else if (!name || !inf_dht_replica_load (store->replica, name, row, error))
-        return FALSE;
+      else if (!name || !row || !inf_dht_replica_load (store->replica, name, row, &damage))
+        {
+          g_clear_pointer (&statement, inf_db_statement_done);
+          return start_afresh (store, damage ? damage->message : "empty row in the table", error);
+        }
     }
   return FALSE;
 }
@@ -621,6 +639,8 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, cons
   store->path = g_strdup (dht->path);
   store->replica = inf_dht_replica_new (inf_dht_get_self (dht), &dht->founder, draw_number (),
                                         save_row, on_key_changed, dht);
+  store->empty_replica = inf_dht_replica_new (inf_dht_get_self (dht), &dht->founder, draw_number (),
+                                              save_row, on_key_changed, dht);
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_store_read, inf_dht_ref (dht));
   g_task_set_task_data (task, store, store_free);
   g_task_run_in_thread (task, read_store);

@@ -154,7 +154,7 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
       self = g_rc_box_new0 (Conversation);
       self->direct = direct;
       self->peer = *peer;
-      inf_chat_pace_init (&self->pace, g_get_real_time ());
+      inf_chat_pace_init (&self->pace, g_get_monotonic_time ());
       g_hash_table_insert (direct->conversations, &self->peer, self);
     }
   g_clear_handle_id (&self->idle_timer, g_source_remove);
@@ -294,7 +294,7 @@ take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GErro
   for (guint i = 0; i < MIN (self->n_taken, MAX_WAITING); i++)
     if (self->taken[i] == message->number)
       return INF_CHAT_REACHED;
-  if (!inf_chat_pace_take (&self->pace, strlen (message->text), g_get_real_time ()))
+  if (!inf_chat_pace_take (&self->pace, strlen (message->text), g_get_monotonic_time ()))
     return INF_CHAT_RATE_LIMITED;
   if (!inf_chat_message_verify (message, error))
     return INF_CHAT_REFUSED;

@@ -9,26 +9,25 @@
 #define BYTES_PER_S (INF_CHAT_MAX_TEXT_BYTES / 4)
 
 void
-inf_chat_pace_init (InfChatPace *pace, gint64 now_unix_us)
+inf_chat_pace_init (InfChatPace *pace, gint64 now_us)
 {
-  *pace = (InfChatPace){ BURST_MESSAGES, BURST_BYTES, now_unix_us };
+  *pace = (InfChatPace){ BURST_MESSAGES, BURST_BYTES, now_us };
 }
 
 /**
  * inf_chat_pace_take:
  * @pace: somebody's
  * @size_bytes: of the text that has come from there
- * @now_unix_us: the time
+ * @now_us: the monotonic time
  *
  * Returns: whether it came slowly enough; it counts only then
  */
 gboolean
-inf_chat_pace_take (InfChatPace *pace, gsize size_bytes, gint64 now_unix_us)
+inf_chat_pace_take (InfChatPace *pace, gsize size_bytes, gint64 now_us)
 {
-  /* a clock that is set back fills nothing, and counts from there */
-  double passed_s = MAX (now_unix_us - pace->filled_unix_us, 0) / (double)G_USEC_PER_SEC;
+  double passed_s = MAX (now_us - pace->filled_us, 0) / (double)G_USEC_PER_SEC;
 
-  pace->filled_unix_us = now_unix_us;
+  pace->filled_us = now_us;
   pace->messages = MIN (pace->messages + passed_s * MESSAGES_PER_S, BURST_MESSAGES);
   pace->bytes = MIN (pace->bytes + passed_s * BYTES_PER_S, BURST_BYTES);
   if (pace->messages < 1 || pace->bytes < size_bytes)

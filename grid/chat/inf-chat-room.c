@@ -42,7 +42,7 @@ typedef struct
   InfPeerId peer;
   InfChatWay way;
   guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
-  gint64 since_state_unix_us; /* of ASKED and LOST */
+  gint64 since_state_us; /* of ASKED and LOST */
 
   /* from here on of one that is in */
   InfCertificate *certificate;
@@ -51,11 +51,11 @@ typedef struct
   guint64 has; /* it has all entries up to this one */
   guint64 last_said;
   guint64 told_reached;
-  gint64 typed_unix_us;
+  gint64 typed_us;
   guint n_refusals;
   GQueue held; /* of InfChatMessage */
   gsize held_bytes;
-  gint64 held_until_unix_us;
+  gint64 held_until_us;
 } Guest;
 
 struct _InfChatRoom
@@ -67,6 +67,7 @@ struct _InfChatRoom
   gsize recent_bytes;
   guint64 last_number;
   gint64 last_unix_us;
+  gint64 unix_offset_us; /* calendar time minus monotonic time */
   InfChatOrders *orders;
   GHashTable *paces;  /* InfPeerId → InfChatPace: leaving and coming back gains nothing */
   GHashTable *banned; /* InfPeerId → gint64: until when */
@@ -332,11 +333,11 @@ send_away (InfChatRoom *room, Guest *guest, InfError code, const char *why)
 }
 
 static gboolean
-is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_unix_us)
+is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
 {
   const gint64 *until = g_hash_table_lookup (room->banned, peer);
 
-  if (until && *until > now_unix_us)
+  if (until && *until > now_us)
     return TRUE;
   g_hash_table_remove (room->banned, peer);
   return FALSE;
@@ -349,24 +350,23 @@ is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_unix_us)
  * @peer: who the way says that it is
  * @way: how it came
  * @nonce: random bytes, for the challenge
- * @now_unix_us: the time
+ * @now_us: the monotonic time
  */
 void
 inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, InfChatWay way,
-                       const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_unix_us)
+                       const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_us)
 {
   Guest *new_guest = g_new0 (Guest, 1);
 
   new_guest->number = guest;
   new_guest->peer = *peer;
   new_guest->way = way;
-  new_guest->since_state_unix_us = now_unix_us;
+  new_guest->since_state_us = now_us;
   memcpy (new_guest->nonce, nonce, sizeof new_guest->nonce);
   g_ptr_array_add (room->guests, new_guest);
   if (room->guests->len > INF_CHAT_MAX_GUESTS)
     send_away (room, new_guest, INF_ERROR_REFUSED, "the room is full");
-  else if (is_banned (room, peer, now_unix_us)
-           || count_unanswered (room, peer) > INF_CHAT_MAX_VISITS)
+  else if (is_banned (room, peer, now_us) || count_unanswered (room, peer) > INF_CHAT_MAX_VISITS)
     send_away (room, new_guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
   else
     send_frame (room, new_guest, INF_CHAT_CHALLENGE,
@@ -392,15 +392,15 @@ check_answer (const InfChatRoom *room, const Guest *guest, const InfChatAnswer *
 
 /* Returns: (transfer full) (nullable): the certificate of a guest that has shown who it is */
 static InfCertificate *
-identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 now_unix_us,
+identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 now_us,
           InfChatAnswer *ret_answer, GError **error)
 {
   g_autoptr (GVariant) certificate_field = g_variant_get_child_value (body, 0);
   g_autoptr (GVariant) answer_field = g_variant_get_child_value (body, 1);
   g_autoptr (GBytes) certificate_bytes = inf_wire_bytes_from_variant (certificate_field);
   g_autoptr (GBytes) answer_bytes = inf_wire_bytes_from_variant (answer_field);
-  g_autoptr (InfCertificate) certificate
-      = inf_membership_check (room->membership, certificate_bytes, now_unix_us, error);
+  g_autoptr (InfCertificate) certificate = inf_membership_check (
+      room->membership, certificate_bytes, now_us + room->unix_offset_us, error);
 
   if (!certificate
       || !inf_chat_answer_verify (ret_answer, answer_bytes,
@@ -473,11 +473,11 @@ tell_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 }
 
 static void
-enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
+enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 {
   g_autoptr (GError) error = NULL;
   InfChatAnswer answer;
-  InfCertificate *certificate = identify (room, guest, body, now_unix_us, &answer, &error);
+  InfCertificate *certificate = identify (room, guest, body, now_us, &answer, &error);
 
   if (!certificate)
     {
@@ -488,7 +488,7 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
   gboolean was_here = count_visits (room, &guest->peer) > 0;
   guest->certificate = certificate;
   guest->visit = answer.visit;
-  guest->since_unix_us = now_unix_us;
+  guest->since_unix_us = now_us + room->unix_offset_us;
   guest->has = MIN (answer.after, room->last_number);
   Guest *former = find_former (room, guest);
   if (former)
@@ -512,14 +512,14 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
 /* Saying */
 
 static InfChatPace *
-ensure_pace (InfChatRoom *room, const InfPeerId *peer, gint64 now_unix_us)
+ensure_pace (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
 {
   InfChatPace *pace = g_hash_table_lookup (room->paces, peer);
 
   if (pace)
     return pace;
   pace = g_new (InfChatPace, 1);
-  inf_chat_pace_init (pace, now_unix_us);
+  inf_chat_pace_init (pace, now_us);
   g_hash_table_insert (room->paces, inf_peer_id_copy (peer), pace);
   return pace;
 }
@@ -559,16 +559,16 @@ may_say (const InfChatRoom *room, const Guest *guest, const InfChatMessage *mess
 }
 
 static void
-refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *why, gint64 now_unix_us)
+refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *why, gint64 now_us)
 {
   if (++guest->n_refusals < MAX_REFUSALS)
     {
       send_frame (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, why));
       return;
     }
-  gint64 until_unix_us = now_unix_us + BAN_US;
+  gint64 until_us = now_us + BAN_US;
   g_hash_table_replace (room->banned, inf_peer_id_copy (&guest->peer),
-                        g_memdup2 (&until_unix_us, sizeof until_unix_us));
+                        g_memdup2 (&until_us, sizeof until_us));
   send_away (room, guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
 }
 
@@ -600,10 +600,10 @@ add_entry (InfChatRoom *room, InfChatEntry *entry)
 
 /* @message: (transfer full) */
 static InfChatEntry *
-make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author,
-            gint64 now_unix_us)
+make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author, gint64 now_us)
 {
-  return inf_chat_entry_new (room->last_number + 1, MAX (room->last_unix_us, now_unix_us), message,
+  return inf_chat_entry_new (room->last_number + 1,
+                             MAX (room->last_unix_us, now_us + room->unix_offset_us), message,
                              author);
 }
 
@@ -611,7 +611,7 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
  * inf_chat_room_take_order:
  * @room: a room
  * @order: from anyone: an entry of whichever server
- * @now_unix_us: the time
+ * @now_us: the monotonic time
  *
  * The founder's pace holds for these too: what is beyond it comes again with the next who enters.
  *
@@ -619,18 +619,19 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
  * then
  */
 gboolean
-inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_unix_us)
+inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_us)
 {
   if (!inf_chat_orders_is_news (room->orders, order->message))
     return FALSE;
   g_autoptr (InfChatEntry) entry = make_entry (
-      room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_unix_us);
+      room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_us);
   if (!inf_chat_entry_verify (entry, room->charter, inf_membership_get_grid (room->membership),
                               NULL, NULL))
     return FALSE;
-  if (!inf_membership_check_certificate (room->membership, entry->author, now_unix_us, NULL)
-      || !inf_chat_pace_take (ensure_pace (room, &entry->message->author_id, now_unix_us),
-                              strlen (entry->message->text), now_unix_us))
+  if (!inf_membership_check_certificate (room->membership, entry->author,
+                                         now_us + room->unix_offset_us, NULL)
+      || !inf_chat_pace_take (ensure_pace (room, &entry->message->author_id, now_us),
+                              strlen (entry->message->text), now_us))
     return FALSE;
   add_entry (room, entry);
   return TRUE;
@@ -638,55 +639,56 @@ inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 n
 
 /* Takes @said, whose turn it is. */
 static void
-publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_unix_us)
+publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_us)
 {
   g_autoptr (InfChatMessage) message = said;
   g_autoptr (GError) error = NULL;
 
   /* Others would take this room for a false one if it passed on what no member has said. */
-  if (!inf_membership_check_certificate (room->membership, guest->certificate, now_unix_us, &error))
+  if (!inf_membership_check_certificate (room->membership, guest->certificate,
+                                         now_us + room->unix_offset_us, &error))
     {
       send_away (room, guest, error->code, error->message);
       return;
     }
   if (!may_say (room, guest, message, &error))
     {
-      refuse (room, guest, message->number, error->message, now_unix_us);
+      refuse (room, guest, message->number, error->message, now_us);
       return;
     }
   guest->n_refusals = 0;
   g_autoptr (InfChatEntry) entry
-      = make_entry (room, g_steal_pointer (&message), guest->certificate, now_unix_us);
+      = make_entry (room, g_steal_pointer (&message), guest->certificate, now_us);
   guest->last_said = guest->has = entry->number;
-  guest->typed_unix_us = 0;
+  guest->typed_us = 0;
   add_entry (room, entry);
 }
 
 /* The pace comes before the signature, which costs more than all the rest. */
 static void
-publish_held (InfChatRoom *room, Guest *guest, gint64 now_unix_us)
+publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
-  InfChatPace *pace = ensure_pace (room, &guest->peer, now_unix_us);
+  InfChatPace *pace = ensure_pace (room, &guest->peer, now_us);
   InfChatMessage *message;
 
   while (guest->state == IN && (message = g_queue_peek_head (&guest->held)))
     {
       gboolean is_new = !is_known (room, message);
 
-      if (is_new && !inf_chat_pace_take (pace, strlen (message->text), now_unix_us))
+      if (is_new && !inf_chat_pace_take (pace, strlen (message->text), now_us))
         break;
       g_queue_pop_head (&guest->held);
       guest->held_bytes -= g_bytes_get_size (message->bytes);
       if (is_new)
-        publish (room, guest, message, now_unix_us);
+        publish (room, guest, message, now_us);
       else
         inf_chat_message_free (message);
     }
-  guest->held_until_unix_us = now_unix_us + HELD_AGAIN_US;
+  guest->held_until_us = now_us + HELD_AGAIN_US;
 }
 
 static void
-say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
+say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 {
   g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
@@ -697,22 +699,22 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_unix_us)
     send_away (room, guest, INF_ERROR_INVALID, error->message);
   else if (guest->held.length >= MAX_HELD
            || guest->held_bytes + g_bytes_get_size (bytes) > MAX_HELD_BYTES)
-    refuse (room, guest, message->number, "you are too fast; wait a moment", now_unix_us);
+    refuse (room, guest, message->number, "you are too fast; wait a moment", now_us);
   else
     {
       guest->held_bytes += g_bytes_get_size (bytes);
       g_queue_push_tail (&guest->held, g_steal_pointer (&message));
-      publish_held (room, guest, now_unix_us);
+      publish_held (room, guest, now_us);
     }
 }
 
 static void
-type (InfChatRoom *room, Guest *guest, gint64 now_unix_us)
+type (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
-  if (ABS (now_unix_us - guest->typed_unix_us) < TYPING_INTERVAL_US
+  if (ABS (now_us - guest->typed_us) < TYPING_INTERVAL_US
       || inf_chat_orders_is_muted (room->orders, &guest->peer))
     return;
-  guest->typed_unix_us = now_unix_us;
+  guest->typed_us = now_us;
   g_autoptr (GBytes) frame = inf_chat_frame_encode (
       INF_CHAT_TYPING, g_variant_new ("(@ay)", inf_peer_id_to_variant (&guest->peer)));
   send_to_all (room, guest, frame);
@@ -735,10 +737,10 @@ reach (InfChatRoom *room, Guest *guest, GVariant *body)
  * @room: a room
  * @guest: who sent it
  * @frame: from anyone
- * @now_unix_us: the time
+ * @now_us: the monotonic time
  */
 void
-inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_unix_us)
+inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us)
 {
   Guest *sender = find_guest (room, guest);
   g_autoptr (GError) error = NULL;
@@ -748,11 +750,11 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
     return;
   g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, &error);
   if (body && sender->state == ASKED && kind == INF_CHAT_ENTER)
-    enter (room, sender, body, now_unix_us);
+    enter (room, sender, body, now_us);
   else if (body && sender->state == IN && kind == INF_CHAT_SAY)
-    say (room, sender, body, now_unix_us);
+    say (room, sender, body, now_us);
   else if (body && sender->state == IN && kind == INF_CHAT_TYPING)
-    type (room, sender, now_unix_us);
+    type (room, sender, now_us);
   else if (body && sender->state == IN && kind == INF_CHAT_REACHED)
     reach (room, sender, body);
   else if (body && sender->state == IN && kind == INF_CHAT_GOODBYE)
@@ -765,10 +767,10 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
  * inf_chat_room_disconnect:
  * @room: a room
  * @guest: whose connection has ended, for whatever reason
- * @now_unix_us: the time
+ * @now_us: the monotonic time
  */
 void
-inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_unix_us)
+inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
 {
   Guest *gone = find_guest (room, guest);
 
@@ -780,7 +782,7 @@ inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_unix_us)
       return;
     }
   gone->state = LOST;
-  gone->since_state_unix_us = now_unix_us;
+  gone->since_state_us = now_us;
   tell_reached (room);
 }
 
@@ -811,17 +813,24 @@ static gint64
 deadline_of (const Guest *guest)
 {
   if (guest->state == IN && guest->held.length > 0)
-    return guest->held_until_unix_us;
-  return guest->state == ASKED  ? guest->since_state_unix_us + ANSWER_TIMEOUT_US
-         : guest->state == LOST ? guest->since_state_unix_us + ABSENCE_US
+    return guest->held_until_us;
+  return guest->state == ASKED  ? guest->since_state_us + ANSWER_TIMEOUT_US
+         : guest->state == LOST ? guest->since_state_us + ABSENCE_US
                                 : G_MAXINT64;
+}
+
+/* Sets the calendar clock, which is used for timestamps and certificates but never for timeouts. */
+void
+inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us)
+{
+  room->unix_offset_us = now_unix_us - now_us;
 }
 
 /**
  * inf_chat_room_get_deadline:
  * @room: a room
  *
- * Returns: when to call inf_chat_room_expire(), in microseconds since 1970; %G_MAXINT64 for never
+ * Returns: when to call inf_chat_room_expire(), in monotonic time; %G_MAXINT64 for never
  */
 gint64
 inf_chat_room_get_deadline (const InfChatRoom *room)
@@ -834,17 +843,17 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 }
 
 void
-inf_chat_room_expire (InfChatRoom *room, gint64 now_unix_us)
+inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 {
   /* An order that is published may take several guests off the list. */
   for (guint i = room->guests->len; i-- > 0;)
     {
       Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;
 
-      if (!guest || deadline_of (guest) > now_unix_us)
+      if (!guest || deadline_of (guest) > now_us)
         continue;
       if (guest->state == IN)
-        publish_held (room, guest, now_unix_us);
+        publish_held (room, guest, now_us);
       else
         send_away (room, guest, INF_ERROR_TIMED_OUT, "no answer came");
     }

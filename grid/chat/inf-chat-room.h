@@ -72,15 +72,15 @@ InfChatRoom *inf_chat_room_new (InfChatCharter *charter, InfMembership *membersh
 void inf_chat_room_free (InfChatRoom *room);
 
 void inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, InfChatWay way,
-                            const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_unix_us);
-void inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_unix_us);
-void inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_unix_us);
-gboolean inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order,
-                                   gint64 now_unix_us);
+                            const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_us);
+void inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us);
+void inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us);
+gboolean inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_us);
 void inf_chat_room_close (InfChatRoom *room, const GError *reason);
 
+void inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us);
 gint64 inf_chat_room_get_deadline (const InfChatRoom *room);
-void inf_chat_room_expire (InfChatRoom *room, gint64 now_unix_us);
+void inf_chat_room_expire (InfChatRoom *room, gint64 now_us);
 gboolean inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action);
 
 gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);

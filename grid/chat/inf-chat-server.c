@@ -39,17 +39,27 @@ find_guest (InfChatServer *server, guint number)
   return NULL;
 }
 
+/* Updates the room's calendar, and returns the monotonic time. */
+static gint64
+read_clocks (InfChatServer *server)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  inf_chat_room_set_calendar (server->room, g_get_real_time (), now_us);
+  return now_us;
+}
+
 static gboolean on_deadline (gpointer user_data);
 
 static void
 arm_timer (InfChatServer *server)
 {
-  gint64 deadline_unix_us = inf_chat_room_get_deadline (server->room);
-  gint64 left_us = deadline_unix_us - g_get_real_time ();
+  gint64 deadline_us = inf_chat_room_get_deadline (server->room);
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
   gint64 wait_us = MAX (left_us, 0);
 
   g_clear_handle_id (&server->timer, g_source_remove);
-  if (deadline_unix_us != G_MAXINT64)
+  if (deadline_us != G_MAXINT64)
     server->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_deadline, server);
 }
 
@@ -68,7 +78,7 @@ act (InfChatServer *server)
         inf_chat_wire_send (guest->wire, action.frame);
       else if (guest)
         {
-          inf_chat_room_disconnect (server->room, guest->number, g_get_real_time ());
+          inf_chat_room_disconnect (server->room, guest->number, read_clocks (server));
           g_ptr_array_remove (server->guests, guest);
         }
       inf_chat_action_clear (&action);
@@ -82,7 +92,7 @@ on_deadline (gpointer user_data)
   InfChatServer *server = user_data;
 
   server->timer = 0;
-  inf_chat_room_expire (server->room, g_get_real_time ());
+  inf_chat_room_expire (server->room, read_clocks (server));
   act (server);
   return G_SOURCE_REMOVE;
 }
@@ -94,10 +104,10 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
   InfChatServer *server = guest->server;
 
   if (frame)
-    inf_chat_room_receive (server->room, guest->number, frame, g_get_real_time ());
+    inf_chat_room_receive (server->room, guest->number, frame, read_clocks (server));
   else
     {
-      inf_chat_room_disconnect (server->room, guest->number, g_get_real_time ());
+      inf_chat_room_disconnect (server->room, guest->number, read_clocks (server));
       g_ptr_array_remove (server->guests, guest);
     }
   act (server);
@@ -198,7 +208,7 @@ inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, Inf
   guest->number = ++server->last_guest;
   guest->wire = inf_chat_wire_new (fd, on_frame, guest);
   g_ptr_array_add (server->guests, guest);
-  inf_chat_room_connect (server->room, guest->number, peer, way, nonce, g_get_real_time ());
+  inf_chat_room_connect (server->room, guest->number, peer, way, nonce, read_clocks (server));
   act (server);
 }
 
@@ -206,7 +216,7 @@ inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, Inf
 gboolean
 inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order)
 {
-  gboolean is_new = inf_chat_room_take_order (server->room, order, g_get_real_time ());
+  gboolean is_new = inf_chat_room_take_order (server->room, order, read_clocks (server));
 
   act (server);
   return is_new;

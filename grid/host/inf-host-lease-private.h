@@ -54,6 +54,9 @@ struct _InfHostLease
   GCancellable *cancellable;
   GPtrArray *stop_waiters; /* of GTask */
   gboolean is_stopping;
+  gint64 granted_boottime_us;
+  gint64 boot_unix_us;  /* see inf_clock_take_step_us() */
+  gint64 since_unix_us; /* when it was granted */
   gint64 ended_unix_us; /* when nothing of it ran any more; 0 before */
 };
 

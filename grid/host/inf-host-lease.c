@@ -1,5 +1,6 @@
 #include "grid/host/inf-host-lease-private.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/host/inf-host-policy.h"
 
@@ -98,6 +99,9 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *client
   self->client = inf_endpoint_ref (client);
   self->client_name = g_strdup (client_name);
   self->open_mpi_version = g_strdup (open_mpi_version);
+  self->granted_boottime_us = inf_clock_get_boottime_us ();
+  self->boot_unix_us = inf_clock_get_boot_unix_us ();
+  self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
   self->meter = inf_meter_host_new (lease);
   inf_meter_host_expect (self->meter, g_get_monotonic_time (), 0);
   inf_host_lease_arm_timer (self);
@@ -162,6 +166,15 @@ gint64
 inf_host_lease_get_ended_unix_us (InfHostLease *lease)
 {
   return lease->ended_unix_us;
+}
+
+/* Returns: when the lease was granted, corrected for any step of the clock until it ended */
+gint64
+inf_host_lease_get_since_unix_us (InfHostLease *lease)
+{
+  if (lease->ended_unix_us == 0)
+    lease->since_unix_us += inf_clock_take_step_us (&lease->boot_unix_us);
+  return lease->since_unix_us;
 }
 
 /**
@@ -296,7 +309,10 @@ finish_stop (InfHostLease *self)
     self->offered_us = g_get_monotonic_time ();
   inf_meter_host_finish (self->meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
-    self->ended_unix_us = g_get_real_time ();
+    {
+      self->since_unix_us += inf_clock_take_step_us (&self->boot_unix_us);
+      self->ended_unix_us = g_get_real_time ();
+    }
   if (self->state < INF_HOST_LEASE_STOPPED)
     inf_host_lease_set_state (self, INF_HOST_LEASE_STOPPED);
   inf_host_lease_arm_timer (self);

@@ -53,6 +53,7 @@ const char *inf_host_lease_get_client_name (InfHostLease *lease);
 const char *inf_host_lease_get_program (InfHostLease *lease);
 guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
 const char *inf_host_lease_get_end_reason (InfHostLease *lease);
+gint64 inf_host_lease_get_since_unix_us (InfHostLease *lease);
 gint64 inf_host_lease_get_ended_unix_us (InfHostLease *lease);
 char *inf_host_lease_dup_job_path (InfHostLease *lease);
 guint64 inf_host_lease_get_disk_bytes (InfHostLease *lease);

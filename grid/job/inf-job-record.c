@@ -201,6 +201,28 @@ inf_job_get_ended_unix_us (const InfJob *job)
   return job->ended_unix_us;
 }
 
+/**
+ * inf_job_shift_times:
+ * @job: a job
+ * @step_us: how far the calendar clock has stepped; negative if backward
+ *
+ * Moves all timestamps of the job, so that the durations computed from them stay correct.
+ */
+void
+inf_job_shift_times (InfJob *job, gint64 step_us)
+{
+  job->submitted_unix_us += step_us;
+  if (job->ended_unix_us != 0)
+    job->ended_unix_us += step_us;
+  for (guint i = 0; i < INF_JOB_N_STEPS; i++)
+    {
+      if (job->steps[i].began_unix_us != 0)
+        job->steps[i].began_unix_us += step_us;
+      if (job->steps[i].ended_unix_us != 0)
+        job->steps[i].ended_unix_us += step_us;
+    }
+}
+
 guint
 inf_job_get_attempt (const InfJob *job)
 {

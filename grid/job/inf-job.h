@@ -70,6 +70,7 @@ InfJobSpec *inf_job_get_spec (const InfJob *job);
 InfJobState inf_job_get_state (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
+void inf_job_shift_times (InfJob *job, gint64 step_us);
 gint64 inf_job_get_submitted_unix_us (const InfJob *job);
 gint64 inf_job_get_ended_unix_us (const InfJob *job);
 guint inf_job_get_attempt (const InfJob *job);

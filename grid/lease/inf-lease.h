@@ -19,7 +19,7 @@ G_BEGIN_DECLS
  * @step_us: how far ahead of the clock the client pays
  * @grace_us: how long the host goes on after the paid time has passed
  * @signed_unix_us: when the host signed, by its clock
- * @expires_unix_us: when the lease ends whatever happens, by the host's clock
+ * @expires_unix_us: @signed_unix_us plus the lease's maximum duration; only the difference counts
  */
 typedef struct
 {

@@ -1,5 +1,6 @@
 #include "grid/ledger/inf-ledger-private.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 
 #include <string.h>
@@ -149,14 +150,23 @@ load_account (InfLedger *ledger, GError **error)
   return check_head (ledger, error);
 }
 
+static gboolean
+open_file (InfLedger *ledger, GError **error)
+{
+  ledger->db = inf_db_open (ledger->path, &schema, error);
+  return ledger->db && ensure_account (ledger, error) && load_account (ledger, error);
+}
+
 /**
  * inf_ledger_open:
  * @path: the file, made with mode 0600 when it is missing; one per grid, as grids' credits differ
  * @owner: the account's key pair; a reference is taken
  * @error: #INF_ERROR_DENIED: open elsewhere, or another identity's; #INF_ERROR_UNSUPPORTED: of a
- *   newer version; #INF_ERROR_CORRUPT, #INF_ERROR_INVALID, #INF_ERROR_FAILED
+ *   newer version; #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
  *
- * Opens this node's account. However the process ended, it is as some operation left it, at least
+ * Opens this node's account, or an empty one if the file is damaged and has to be moved aside.
+ *
+ * However the process ended, it is as some operation left it, at least
  * the last of which inf_db_when_saved() has told that it is on the disk. What is said to others on
  * the strength of an operation must wait for that.
  *
@@ -166,12 +176,21 @@ InfLedger *
 inf_ledger_open (const char *path, InfKeypair *owner, GError **error)
 {
   g_autoptr (InfLedger) ledger = g_new0 (InfLedger, 1);
+  g_autoptr (GError) local_error = NULL;
 
   g_atomic_ref_count_init (&ledger->ref_count);
   ledger->path = g_strdup (path);
   ledger->owner = inf_keypair_ref (owner);
-  ledger->db = inf_db_open (path, &schema, error);
-  if (!ledger->db || !ensure_account (ledger, error) || !load_account (ledger, error))
+  if (open_file (ledger, &local_error))
+    return g_steal_pointer (&ledger);
+  if (!g_error_matches (local_error, INF_ERROR, INF_ERROR_CORRUPT))
+    {
+      g_propagate_error (error, g_steal_pointer (&local_error));
+      return NULL;
+    }
+  g_clear_pointer (&ledger->db, inf_db_close);
+  if (!inf_damaged_file_move_aside (path, local_error->message, error)
+      || !open_file (ledger, error))
     return NULL;
   return g_steal_pointer (&ledger);
 }

@@ -173,7 +173,7 @@ begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
       gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
 
       if (state == INF_JOB_RUNNING)
-        left_us -= g_get_real_time () - inf_job_get_step (entry->job, state)->began_unix_us;
+        left_us -= inf_job_runner_get_time_in_state_us (entry->runner);
       for (guint k = 0; k < hosts->len; k++)
         {
           const InfJobHost *host = hosts->pdata[k];

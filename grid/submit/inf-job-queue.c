@@ -7,6 +7,7 @@
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-log.h"
+#include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 #include <glib/gstdio.h>
@@ -218,6 +219,47 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   inf_job_runner_begin (runner, type);
 }
 
+static gboolean
+is_job_active (InfJobQueue *self, const guint8 *job_id)
+{
+  GHashTableIter iter;
+  gpointer runner;
+
+  g_hash_table_iter_init (&iter, self->runners);
+  while (g_hash_table_iter_next (&iter, NULL, &runner))
+    if (memcmp (inf_job_get_id (inf_job_runner_get_job (runner)), job_id, INF_JOB_ID_SIZE_BYTES)
+        == 0)
+      return TRUE;
+  return FALSE;
+}
+
+/* The ledger and the job store are separate files. After a power failure or damage, the ledger may
+ * reserve credits for a job that is finished or unknown. */
+static void
+settle_orphaned_escrows (InfJobQueue *self)
+{
+  g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->context->ledger, NULL);
+
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+      g_autoptr (InfLease) lease = held->lease ? inf_lease_from_bytes (held->lease, NULL) : NULL;
+      g_autoptr (GError) error = NULL;
+      guint64 paid_ucredits;
+
+      if (!lease || is_job_active (self, held->job_id))
+        continue;
+      g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });
+      g_autoptr (InfLeaseClient) client
+          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
+                                       "a host", lease, held->signed_ucredits);
+      if (inf_lease_client_close_alone (client, &paid_ucredits, &error))
+        deliver_later (self);
+      else
+        g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
+    }
+}
+
 /**
  * inf_job_queue_resume:
  * @jobs: the jobs
@@ -244,6 +286,8 @@ inf_job_queue_resume (InfJobQueue *jobs)
       if (job)
         start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
     }
+  if (unfinished)
+    settle_orphaned_escrows (jobs);
 }
 
 static GPtrArray *
@@ -435,6 +479,12 @@ inf_job_queue_submit (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, GErr
     }
   g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
   g_autofree char *name = inf_job_store_next_name (jobs->context->job_store, base, error);
+  /* Results outlive a job store that was damaged. */
+  while (name && jobs->keeper.has_result (name, jobs->keeper.user_data))
+    {
+      g_free (name);
+      name = inf_job_store_next_name (jobs->context->job_store, base, error);
+    }
   if (!name)
     return NULL;
   G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);

@@ -30,21 +30,20 @@ collect_again (gpointer user_data)
 
 /* Outputs are paid for, and the host's copy goes with the lease. */
 static gboolean
-waits_for_room (InfJob *job, InfLeaseClient *client, const GError *error)
+waits_for_room (InfJobRunner *self, InfLeaseClient *client, const GError *error)
 {
-  gint64 began_unix_us = inf_job_get_step (job, INF_JOB_COLLECTING)->began_unix_us;
-
-  return inf_db_is_stuck ()
+  return inf_db_is_disk_full ()
          || (inf_lease_client_get_statement (client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-             && g_get_real_time () - began_unix_us < MAX_ROOM_WAIT_US);
+             && inf_job_get_state (self->job) == INF_JOB_COLLECTING
+             && inf_job_runner_get_time_in_state_us (self) < MAX_ROOM_WAIT_US);
 }
 
 /* A host that says nothing at all is gone, whether its link has noticed that or not. */
 static void
 collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
 {
-  if (waits_for_room (answer->runner->job, client, error))
+  if (waits_for_room (answer->runner, client, error))
     {
       g_autofree char *text
           = g_strdup_printf ("waiting for this machine's disk: %s: %s",

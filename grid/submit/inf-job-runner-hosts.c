@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-runner-private.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -13,6 +14,7 @@
 
 /* Inputs that find no room in the store are tried again, for less long than hosts wait. */
 #define STAGE_RETRY_MS 2000
+#define ESCROW_RETRY_MS 1000
 #define MAX_ROOM_WAIT_US (45 * G_TIME_SPAN_SECOND)
 
 /* Returns: (transfer full): of @host to @action */
@@ -224,36 +226,82 @@ escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
   return inf_ledger_escrow (self->context->ledger, &held, 1, g_get_real_time (), error);
 }
 
-static void
-on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
+/* A lease that a host has granted, until the job knows of it */
+typedef struct
 {
-  InfJobAnswer *answer = user_data;
-  InfLeaseClient *client = INF_LEASE_CLIENT (source);
+  InfJobAnswer *answer;
+  InfLeaseClient *client;
+} Grant;
+
+static void
+grant_free (gpointer data)
+{
+  Grant *grant = data;
+
+  inf_job_answer_free (grant->answer);
+  g_object_unref (grant->client);
+  g_free (grant);
+}
+
+/* Returns: %G_SOURCE_CONTINUE while the ledger waits for disk space */
+static gboolean
+accept_grant (gpointer user_data)
+{
+  Grant *grant = user_data;
+  InfJobAnswer *answer = grant->answer;
+  InfJobRunner *runner = answer->runner;
   g_autoptr (GError) error = NULL;
   InfJobEvent event
       = { .type = INF_JOB_EVENT_LEASED, .round = answer->round, .host = &answer->host };
 
-  gboolean is_late = answer->round != inf_job_get_round (answer->runner->job);
-  if (!inf_lease_client_request_finish (client, result, &error))
-    inf_job_runner_answer (answer, INF_JOB_EVENT_LEASE_REFUSED, error);
-  else if (!is_late && !escrow (answer->runner, client, &error))
+  if (answer->round != inf_job_get_round (runner->job) || escrow (runner, grant->client, &error))
     {
-      InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .text = error->message };
-
-      inf_lease_client_give_back (client);
-      /* that credits don't suffice is one thing, that the ledger can't be written another */
-      if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
-          || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
-        inf_job_runner_handle (answer->runner, &failed);
-      else
-        inf_job_runner_answer (answer, INF_JOB_EVENT_LEASE_REFUSED, error);
+      event.lease_id = inf_lease_get_terms (inf_lease_client_get_lease (grant->client))->lease_id;
+      inf_job_runner_handle (runner, &event);
+      return G_SOURCE_REMOVE;
     }
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
+    {
+      inf_job_runner_watch_disk (runner);
+      return G_SOURCE_CONTINUE;
+    }
+  InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .text = error->message };
+  inf_lease_client_give_back (grant->client);
+  /* that credits don't suffice is one thing, that the ledger can't be written another */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
+      || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    inf_job_runner_handle (runner, &failed);
   else
+    inf_job_runner_answer (answer, INF_JOB_EVENT_LEASE_REFUSED, error);
+  return G_SOURCE_REMOVE;
+}
+
+/* A job that has stopped leasing meanwhile has released the lease. */
+static gboolean
+retry_grant (gpointer user_data)
+{
+  InfJobRunner *runner = ((Grant *)user_data)->answer->runner;
+
+  return !runner->is_at_rest && inf_job_get_state (runner->job) == INF_JOB_LEASING
+         && accept_grant (user_data);
+}
+
+static void
+on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Grant *grant = g_new0 (Grant, 1);
+  g_autoptr (GError) error = NULL;
+
+  grant->answer = user_data;
+  grant->client = g_object_ref (INF_LEASE_CLIENT (source));
+  if (!inf_lease_client_request_finish (grant->client, result, &error))
+    inf_job_runner_answer (grant->answer, INF_JOB_EVENT_LEASE_REFUSED, error);
+  else if (accept_grant (grant) == G_SOURCE_CONTINUE)
     {
-      event.lease_id = inf_lease_get_terms (inf_lease_client_get_lease (client))->lease_id;
-      inf_job_runner_handle (answer->runner, &event);
+      g_timeout_add_full (G_PRIORITY_DEFAULT, ESCROW_RETRY_MS, retry_grant, grant, grant_free);
+      return;
     }
-  inf_job_answer_free (answer);
+  grant_free (grant);
 }
 
 static void
@@ -399,8 +447,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (is_still_staging (answer) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       && inf_job_get_spec (self->job)->wait_for_hosts
-      && g_get_real_time () - inf_job_get_step (self->job, INF_JOB_STAGING)->began_unix_us
-             < MAX_ROOM_WAIT_US)
+      && inf_job_runner_get_time_in_state_us (self) < MAX_ROOM_WAIT_US)
     {
       g_autofree char *text
           = g_strdup_printf ("waiting for this machine's disk: %s", error->message);

@@ -21,6 +21,7 @@ struct _InfJobRunner
   guint timer;
   GPtrArray *waiting_actions; /* of InfJobAction: taken once the job is in its store */
   guint store_timer;
+  gint64 boot_unix_us; /* see inf_clock_take_step_us() */
   guint disk_timer;
   gboolean is_disk_full; /* as the job has said */
   gboolean is_flushing;
@@ -51,6 +52,7 @@ typedef struct
 InfJobAnswer *inf_job_answer_new (InfJobRunner *runner, guint round, const InfPeerId *host);
 void inf_job_answer_free (InfJobAnswer *answer);
 
+void inf_job_runner_watch_disk (InfJobRunner *runner);
 void inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event);
 void inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError *error);
 InfLeaseClient *inf_job_runner_get_client (InfJobRunner *runner, const InfPeerId *host);

@@ -39,6 +39,6 @@ inf_job_runner_review_silence (InfJobRunner *runner)
                                 (int)(silence_us / G_TIME_SPAN_SECOND));
     }
   InfJobEvent event = { .type = INF_JOB_EVENT_HELD_UP, .text = text };
-  if (inf_job_get_state (runner->job) == INF_JOB_RUNNING && !inf_db_is_stuck ())
+  if (inf_job_get_state (runner->job) == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_runner_handle (runner, &event);
 }

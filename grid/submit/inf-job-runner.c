@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-runner-private.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -138,6 +139,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobKeeper *kee
   self->context = inf_job_context_ref (context);
   self->job = inf_job_ref (job);
   self->keeper = *keeper;
+  self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->news = inf_job_news_new (job, &news_funcs, G_OBJECT (self));
   self->program = inf_job_program_new (context, job, self->news, &program_funcs, G_OBJECT (self));
   return self;
@@ -154,10 +156,26 @@ inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in)
   inf_job_program_take_stdin (runner->program, in);
 }
 
+static void
+follow_clock (InfJobRunner *self)
+{
+  inf_job_shift_times (self->job, inf_clock_take_step_us (&self->boot_unix_us));
+}
+
 InfJob *
 inf_job_runner_get_job (InfJobRunner *runner)
 {
+  follow_clock (runner);
   return runner->job;
+}
+
+/* Returns: how long the unfinished job has been in its current state */
+gint64
+inf_job_runner_get_time_in_state_us (InfJobRunner *runner)
+{
+  follow_clock (runner);
+  return runner->boot_unix_us + inf_clock_get_boottime_us ()
+         - inf_job_get_step (runner->job, inf_job_get_state (runner->job))->began_unix_us;
 }
 
 guint64
@@ -383,7 +401,7 @@ static gboolean
 on_disk_timer (gpointer user_data)
 {
   g_autoptr (InfJobRunner) self = g_object_ref (user_data);
-  const char *text = inf_db_is_stuck () ? "waiting for room on this machine's disk" : NULL;
+  const char *text = inf_db_is_disk_full () ? "waiting for room on this machine's disk" : NULL;
 
   self->disk_timer = 0;
   /* Hosts keep outputs for a day, so collecting is not late meanwhile. */
@@ -395,6 +413,14 @@ on_disk_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+/* Makes the job report a full disk soon, and again when there is space. */
+void
+inf_job_runner_watch_disk (InfJobRunner *runner)
+{
+  if (runner->disk_timer == 0)
+    runner->disk_timer = g_timeout_add (DISK_LOOK_MS, on_disk_timer, runner);
+}
+
 /* Whether @event would blame a host that has had no word, or no pay, from a node with a full disk.
  */
 static gboolean
@@ -402,7 +428,7 @@ is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
 {
   InfJobState state = inf_job_get_state (self->job);
 
-  if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_stuck ())
+  if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_disk_full ())
     return FALSE;
   if (state < INF_JOB_RUNNING)
     return event->code == INF_ERROR_TIMED_OUT || event->type == INF_JOB_EVENT_TICK;
@@ -429,6 +455,7 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
     return;
   if (is_fault_of_own_disk (runner, event))
     event = &no_room;
+  follow_clock (runner);
   InfJobState before = inf_job_get_state (runner->job);
   g_autoptr (GPtrArray) actions
       = inf_job_handle (runner->job, g_get_monotonic_time (), g_get_real_time (), event);
@@ -437,8 +464,8 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     store_and_act (runner);
   InfJobState after = inf_job_get_state (runner->job);
-  if (after != INF_JOB_QUEUED && runner->disk_timer == 0)
-    runner->disk_timer = g_timeout_add (DISK_LOOK_MS, on_disk_timer, runner);
+  if (after != INF_JOB_QUEUED)
+    inf_job_runner_watch_disk (runner);
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     g_signal_emit_by_name (runner, "slots-changed");

@@ -21,6 +21,7 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
  *   that. Hosts come in any order
  * @keep: makes the result of all that, for a job that nothing else is to be done for. The task
  *   (transfer full) returns %TRUE when the disk has it, or why it can't be written
+ * @has_result: whether a result with this job name exists
  * @user_data: for all
  *
  * Who makes results of what jobs leave behind. It has to know after a crash what it was given.
@@ -31,6 +32,7 @@ typedef struct
   gboolean (*take) (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement,
                     gpointer user_data, GError **error);
   void (*keep) (InfJob *job, GTask *task, gpointer user_data);
+  gboolean (*has_result) (const char *name, gpointer user_data);
   gpointer user_data;
 } InfJobKeeper;
 
@@ -52,6 +54,7 @@ InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job, const Inf
 void inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in);
 
 InfJob *inf_job_runner_get_job (InfJobRunner *runner);
+gint64 inf_job_runner_get_time_in_state_us (InfJobRunner *runner);
 guint64 inf_job_runner_get_log_size_bytes (InfJobRunner *runner);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);
 

@@ -1,5 +1,6 @@
 #include "grid/submit/inf-lease-client-private.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-voucher.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -9,6 +10,7 @@
 
 /* The end of a lease on its client's side: the final amount is decided, booked, and told. */
 
+#define BOOK_RETRY_MS 1000
 #define CLOSE_TIMEOUT_MS 10000
 
 /* Returns: whether the host sent a bill that is for this lease and signed */
@@ -94,6 +96,16 @@ encode_close (GBytes *settlement, const guint8 *id)
   return inf_lease_payload_encode (&payload, INF_KIND_LEASE_CLOSE);
 }
 
+static void settle (GTask *task);
+
+static void
+retry_settle (gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+
+  settle (task);
+}
+
 static void
 settle (GTask *task)
 {
@@ -105,7 +117,13 @@ settle (GTask *task)
 
   if (!book (self, &settlement, &settlement_bytes, &error))
     {
-      g_task_return_error (task, error);
+      if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
+        {
+          g_error_free (error);
+          g_timeout_add_once (BOOK_RETRY_MS, retry_settle, g_object_ref (task));
+        }
+      else
+        g_task_return_error (task, error);
       return;
     }
   *amount = settlement.amount_ucredits;

@@ -154,7 +154,7 @@ send_voucher (InfLeasePayer *self)
                                                self->voucher.cumulative_ucredits, &error);
   if (error)
     {
-      if (!inf_db_is_stuck ())
+      if (!inf_db_is_disk_full ())
         end_payments (self, INF_ERROR_FAILED, error->message);
       return;
     }

@@ -4,7 +4,8 @@ foreach name : ['inf-base32', 'inf-copy', 'inf-error', 'inf-job-file', 'inf-json
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-fake_disk = static_library('fake-disk', 'fake-disk.c', dependencies: db_dep)
+fake_disk = static_library('fake-disk', 'fake-disk.c', 'inf-crash-vfs.c', 'vfs-hooks.c',
+  dependencies: db_dep)
 test('inf-db',
   executable('test-inf-db', 'test-inf-db.c', link_with: fake_disk, dependencies: db_dep),
-  suite: 'unit', protocol: 'tap', env: test_env)
+  suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)

@@ -1,8 +1,14 @@
+#include "common/inf-damaged-file.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "tests/common/fake-disk.h"
+#include "tests/common/inf-crash-vfs.h"
 
 #include <glib/gstdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
 
 static const char first[] = "CREATE TABLE words (word TEXT) STRICT;";
 
@@ -25,8 +31,7 @@ set_up (Fixture *fixture, gconstpointer unused)
 static void
 tear_down (Fixture *fixture, gconstpointer unused)
 {
-  g_unlink (fixture->path);
-  g_assert_cmpint (g_rmdir (fixture->dir), ==, 0);
+  g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->path);
   g_free (fixture->dir);
 }
@@ -44,13 +49,28 @@ test_a_newer_file_is_refused (Fixture *fixture, gconstpointer unused)
 }
 
 static void
-test_another_kind_of_file_is_refused (Fixture *fixture, gconstpointer unused)
+test_a_file_is_open_once (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
+  g_autoptr (GError) error = NULL;
+  const char *argv[] = { "/proc/self/exe", "--open", fixture->path, NULL };
+  int status;
+
+  g_assert_null (inf_db_open (fixture->path, &of_first, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
+  g_assert_true (
+      g_spawn_sync (NULL, (char **)argv, NULL, 0, NULL, NULL, NULL, NULL, &status, NULL));
+  g_assert_cmpint (WEXITSTATUS (status), ==, INF_ERROR_DENIED);
+}
+
+/* Returns: the exit status of the process that test_a_file_is_open_once() starts */
+static int
+try_to_open (const char *path)
 {
   g_autoptr (GError) error = NULL;
+  g_autoptr (InfDb) db = inf_db_open (path, &of_first, &error);
 
-  inf_db_close (inf_db_open (fixture->path, &of_first, NULL));
-  g_assert_null (inf_db_open (fixture->path, &of_others, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  return error ? error->code : 0;
 }
 
 static gboolean
@@ -173,33 +193,58 @@ test_what_is_said_to_be_saved_is_there (Fixture *fixture, gconstpointer unused)
   g_assert_cmpuint (reports.n_saved, ==, 500);
 }
 
-/* More than the journal takes before it is copied into the file */
+static goffset
+get_wal_size (Fixture *fixture)
+{
+  g_autofree char *path = g_strconcat (fixture->path, "-wal", NULL);
+  GStatBuf info;
+
+  return g_stat (path, &info) == 0 ? info.st_size : -1;
+}
+
+/* The second round also begins a new WAL while syncs block. */
 static void
-test_nobody_waits_for_the_disk (Fixture *fixture, gconstpointer unused)
+test_commits_do_not_wait_for_the_disk (Fixture *fixture, gconstpointer unused)
 {
   g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
   Reports reports = { 0 };
+  guint n_syncs = fake_disk.n_syncs, n_words = 0;
 
-  g_assert_true (inf_db_wait_saved ());
-  guint n_syncs = fake_disk.n_syncs;
-  fake_disk_set (&fake_disk.is_stopped, TRUE);
-  for (guint i = 1; i <= 2000; i++)
+  for (guint round = 0; round < 2; round++)
     {
-      g_assert_true (add_word (db, NULL));
-      ask_whether_saved (&reports, i);
-    }
-  /* from what waits, as the memory that SQLite has for pages is taken away */
-  g_assert_true (inf_db_run (db, "PRAGMA shrink_memory", NULL));
-  g_assert_cmpuint (count_words (db), ==, 2000);
-  while (g_main_context_iteration (NULL, FALSE))
-    ;
-  g_assert_cmpuint (reports.last, ==, 0);
+      guint n_saved = n_words;
 
-  fake_disk_set (&fake_disk.is_stopped, FALSE);
-  await_reports (&reports, 2000);
-  g_assert_cmpuint (count_words_on_disk (fixture), ==, 2000);
-  g_test_message ("%u syncs", fake_disk.n_syncs - n_syncs);
+      fake_disk_set (&fake_disk.is_stopped, TRUE);
+      for (guint i = 0; i < 1000; i++)
+        {
+          g_assert_true (add_word (db, NULL));
+          ask_whether_saved (&reports, ++n_words);
+        }
+      while (g_main_context_iteration (NULL, FALSE))
+        ;
+      g_assert_cmpuint (reports.last, ==, n_saved);
+
+      fake_disk_set (&fake_disk.is_stopped, FALSE);
+      await_reports (&reports, n_words);
+      while (get_wal_size (fixture) > 0)
+        g_usleep (1000);
+      g_assert_cmpuint (count_words_on_disk (fixture), ==, n_words);
+    }
+  g_assert_true (inf_db_wait_saved ());
   g_assert_cmpuint (fake_disk.n_syncs - n_syncs, <, 50);
+}
+
+static void
+test_a_busy_writers_wal_is_truncated (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
+
+  g_assert_true (add_word (db, NULL));
+  for (goffset before = 0, size; (size = get_wal_size (fixture)) >= before; before = size)
+    {
+      g_assert_cmpint (size, <, 1 << 30);
+      g_assert_true (inf_db_run (db, "UPDATE words SET word = hex (randomblob (2100))", NULL));
+    }
 }
 
 static void
@@ -207,27 +252,129 @@ test_a_full_disk_loses_nothing (Fixture *fixture, gconstpointer unused)
 {
   g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
   g_autoptr (GError) error = NULL;
-  Reports reports = { 0 };
 
-  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*disk takes nothing*");
-  g_assert_true (inf_db_wait_saved ());
-  fake_disk_set (&fake_disk.is_stopped, TRUE);
   g_assert_true (add_word (db, NULL));
-  ask_whether_saved (&reports, 1);
   fake_disk_set (&fake_disk.is_full, TRUE);
-  fake_disk_set (&fake_disk.is_stopped, FALSE);
-  guint n_words = 1;
-  while (add_word (db, &error))
-    ask_whether_saved (&reports, ++n_words);
+  g_assert_false (add_word (db, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
-  g_assert_cmpuint (reports.last, ==, 0);
+  g_assert_true (inf_db_is_disk_full ());
+  g_assert_true (inf_db_wait_saved ());
 
   fake_disk_set (&fake_disk.is_full, FALSE);
-  await_reports (&reports, n_words);
-  g_test_assert_expected_messages ();
-  g_assert_cmpuint (reports.n_saved, ==, n_words);
-  g_assert_cmpuint (count_words_on_disk (fixture), ==, n_words);
+  while (inf_db_is_disk_full ())
+    g_usleep (10000);
   g_assert_true (add_word (db, NULL));
+  g_assert_cmpuint (count_words_on_disk (fixture), ==, 2);
+}
+
+static void
+test_closing_on_a_full_disk (Fixture *fixture, gconstpointer unused)
+{
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+
+  for (guint i = 0; i < 30; i++)
+    g_assert_true (add_word (db, NULL));
+  fake_disk_set (&fake_disk.is_full, TRUE);
+  inf_db_close (db);
+  db = inf_db_open (fixture->path, &of_first, NULL);
+  g_assert_cmpuint (count_words (db), ==, 30);
+  inf_db_close (db);
+  fake_disk_set (&fake_disk.is_full, FALSE);
+  g_assert_cmpuint (count_words_on_disk (fixture), ==, 30);
+}
+
+/* In a process of its own: adds words, prints a dot for each that is saved, and closes the file. */
+static int
+write_until_crash (const char *path, guint n_words, guint crash_at)
+{
+  inf_crash_vfs_install (crash_at, crash_at);
+  g_autoptr (InfDb) db = inf_db_open (path, &of_first, NULL);
+
+  for (guint i = 0; i < n_words; i++)
+    if (!add_word (db, NULL) || !inf_db_wait_saved () || write (STDOUT_FILENO, ".", 1) != 1)
+      return 1;
+  return 0;
+}
+
+static void
+crash_at_every (Fixture *fixture, guint stride, const char *n_words)
+{
+  int status = 1;
+  guint n_crashes = 0;
+
+  for (guint crash_at = 1; status != 0; crash_at += stride)
+    {
+      g_autofree char *at = g_strdup_printf ("%u", crash_at);
+      g_autofree char *dots = NULL;
+      const char *argv[] = { "/proc/self/exe", "--crash", fixture->path, n_words, at, NULL };
+
+      g_assert_true (
+          g_spawn_sync (NULL, (char **)argv, NULL, 0, NULL, NULL, &dots, NULL, &status, NULL));
+      g_assert_true (status == 0 || (WIFSIGNALED (status) && WTERMSIG (status) == SIGKILL));
+      guint n_found = count_words_in_copy (fixture->path, &of_first);
+      g_assert_cmpuint (n_found, >=, strlen (dots));
+      g_assert_cmpuint (n_found, <=, strlen (dots) + 1);
+      n_crashes += status != 0;
+    }
+  g_test_message ("%u crashes", n_crashes);
+  g_assert_cmpuint (n_crashes, >, 20);
+}
+
+static void
+test_crashes_from_opening_to_closing (Fixture *fixture, gconstpointer unused)
+{
+  crash_at_every (fixture, 1, "3");
+}
+
+static void
+test_crashes_around_checkpoints (Fixture *fixture, gconstpointer unused)
+{
+  crash_at_every (fixture, 199, "800");
+}
+
+static void
+assert_moved_aside (Fixture *fixture, const InfDbSchema *schema, const char *data, gsize size)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_assert_true (g_file_set_contents (fixture->path, data, (gssize)size, NULL));
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved to*words.damaged-*");
+  g_autoptr (InfDb) db = inf_db_open (fixture->path, schema, &error);
+  g_test_assert_expected_messages ();
+  g_assert_no_error (error);
+  g_assert_cmpuint (count_words (db), ==, 0);
+  g_assert_true (add_word (db, NULL));
+}
+
+static void
+test_a_damaged_file_is_moved_aside (Fixture *fixture, gconstpointer unused)
+{
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+  g_autofree char *good = NULL;
+  gsize size;
+
+  for (guint i = 0; i < 30; i++)
+    g_assert_true (add_word (db, NULL));
+  inf_db_close (db);
+  g_assert_true (g_file_get_contents (fixture->path, &good, &size, NULL));
+  const gsize offsets[] = {
+    0,                                                           /* the magic number */
+    47,                                                          /* the format number */
+    (gsize)((char *)memmem (good, size, "word TEXT", 9) - good), /* a column name */
+    size - 4096,                                                 /* the last page */
+  };
+  for (guint i = 0; i < G_N_ELEMENTS (offsets); i++)
+    {
+      g_autofree char *bad = g_memdup2 (good, size);
+      bad[offsets[i]] = 'x';
+      assert_moved_aside (fixture, &of_first, bad, size);
+    }
+  assert_moved_aside (fixture, &of_first, good, size / 2);
+  assert_moved_aside (fixture, &of_first, good, 0);
+  assert_moved_aside (fixture, &of_others, good, size);
+
+  g_auto (GStrv) warnings = inf_damaged_file_list_warnings (fixture->dir);
+  g_assert_cmpuint (g_strv_length (warnings), ==, G_N_ELEMENTS (offsets) + 3);
 }
 
 static void
@@ -238,7 +385,7 @@ test_nothing_is_saved_after_a_failed_sync (Fixture *fixture, gconstpointer unuse
       g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
       Reports reports = { 0 };
 
-      g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*disk takes nothing*");
+      g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "cannot sync*");
       g_assert_true (inf_db_wait_saved ());
       fake_disk.is_broken = TRUE;
       g_assert_true (add_word (db, NULL));
@@ -266,12 +413,21 @@ test_nothing_is_saved_after_a_failed_sync (Fixture *fixture, gconstpointer unuse
 int
 main (int argc, char **argv)
 {
+  if (argc == 3 && g_str_equal (argv[1], "--open"))
+    return try_to_open (argv[2]);
+  if (argc == 5 && g_str_equal (argv[1], "--crash"))
+    return write_until_crash (argv[2], (guint)atoi (argv[3]), (guint)atoi (argv[4]));
   g_test_init (&argc, &argv, NULL);
   fake_disk_install ();
   ADD ("/db/newer", test_a_newer_file_is_refused);
-  ADD ("/db/another-kind", test_another_kind_of_file_is_refused);
+  ADD ("/db/open-once", test_a_file_is_open_once);
+  ADD ("/db/damaged", test_a_damaged_file_is_moved_aside);
+  ADD ("/db/bounded-wal", test_a_busy_writers_wal_is_truncated);
+  ADD ("/db/closing-on-full-disk", test_closing_on_a_full_disk);
+  ADD ("/db/crash/opening-to-closing", test_crashes_from_opening_to_closing);
+  ADD ("/db/crash/checkpoints", test_crashes_around_checkpoints);
   ADD ("/db/saved", test_what_is_said_to_be_saved_is_there);
-  ADD ("/db/slow-disk", test_nobody_waits_for_the_disk);
+  ADD ("/db/slow-disk", test_commits_do_not_wait_for_the_disk);
   ADD ("/db/full-disk", test_a_full_disk_loses_nothing);
   ADD ("/db/broken-disk", test_nothing_is_saved_after_a_failed_sync);
   return g_test_run ();

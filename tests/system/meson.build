@@ -70,6 +70,7 @@ system_tests = {
   'inf-search': [],
   'inf-sharing': [],
   'inf-sockets': [],
+  'inf-state': [],
   'inf-suspend': [],
   'inf-table': [grid_ledger_dep],
   'inf-table-faults': [],

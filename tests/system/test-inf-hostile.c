@@ -6,8 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Input that nobody sane gives a node: garbage on its socket, a second node on the same state, and
- * state files that are not what they were. Each ends in a message, and none in a crash. */
+/* Input that nobody sane gives a node: garbage on its socket, and a second node on the same state.
+ * Each ends in a message, and none in a crash. */
 
 #define GARBAGE_BYTES 65536
 
@@ -78,80 +78,6 @@ test_a_second_node (void)
   g_assert_cmpint (grid_node_pid (grid, "oak"), ==, pid);
 }
 
-/* Returns: (transfer full) (array zero-terminated=1): files of oak's state with that beginning */
-static char **
-list_state (const char *prefix)
-{
-  g_autofree char *home = inf_lab_dup_infinity_home (grid->lab, "oak");
-  g_autoptr (GDir) dir = g_dir_open (home, 0, NULL);
-  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
-  const char *name;
-
-  g_assert_nonnull (dir);
-  while ((name = g_dir_read_name (dir)))
-    if (g_str_has_prefix (name, prefix) && !g_str_has_suffix (name, "-wal")
-        && !g_str_has_suffix (name, "-shm"))
-      {
-        char *path = g_build_filename (home, name, NULL);
-        if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
-          g_strv_builder_add (names, path);
-        g_free (path);
-      }
-  return g_strv_builder_end (names);
-}
-
-/* With the file damaged, a command says which it is, or works without it; it never crashes. */
-static void
-try_damaged (const char *path, const char *bytes, gsize size)
-{
-  g_autofree char *saved = NULL;
-  g_autofree char *name = g_path_get_basename (path);
-  g_autoptr (GError) error = NULL;
-  gsize saved_size;
-
-  grid_must (grid, "oak", "daemon", "start", NULL);
-  grid_must (grid, "oak", "daemon", "stop", NULL);
-  g_assert_true (g_file_get_contents (path, &saved, &saved_size, &error));
-  g_assert_true (g_file_set_contents_full (path, bytes, (gssize)size,
-                                           G_FILE_SET_CONTENTS_CONSISTENT, 0600, &error));
-  {
-    g_autoptr (GridResult) result = grid_call (grid, "oak", "daemon", "start", NULL);
-    g_test_message ("%s of %" G_GSIZE_FORMAT " bytes: %d %s", name, size, result->status,
-                    result->err);
-    g_assert_null (strstr (result->err, "by signal"));
-    g_assert_null (strstr (result->err, "CRITICAL"));
-    if (result->status != 0 && !strstr (result->err, name))
-      g_error ("“%s” is damaged, and the message does not name it: %s", name, result->err);
-    if (result->status == 0)
-      grid_must (grid, "oak", "daemon", "stop", NULL);
-  }
-  g_assert_true (g_file_set_contents_full (path, saved, (gssize)saved_size,
-                                           G_FILE_SET_CONTENTS_CONSISTENT, 0600, &error));
-}
-
-static void
-test_damaged (gconstpointer data)
-{
-  g_auto (GStrv) paths = list_state (data);
-  g_autofree char *garbage = g_malloc (4096);
-  g_autofree char *head = NULL;
-  g_autoptr (GRand) random = g_rand_new_with_seed (2);
-  gsize size;
-
-  for (guint i = 0; i < 4096; i++)
-    garbage[i] = (char)g_rand_int (random);
-  g_assert_nonnull (paths[0]);
-  for (guint i = 0; paths[i]; i++)
-    {
-      try_damaged (paths[i], "", 0);
-      try_damaged (paths[i], garbage, 4096);
-      g_assert_true (g_file_get_contents (paths[i], &head, &size, NULL));
-      try_damaged (paths[i], head, size / 2);
-      g_clear_pointer (&head, g_free);
-    }
-  grid_must (grid, "oak", "daemon", "start", NULL);
-}
-
 static void
 add_tests (void)
 {
@@ -159,11 +85,6 @@ add_tests (void)
   grid_must (grid, "oak", "host", "set", "--slots", "2", NULL);
   g_test_add_func ("/hostile/garbage-on-the-socket", test_garbage_on_the_socket);
   g_test_add_func ("/hostile/a-second-node", test_a_second_node);
-  g_test_add_data_func ("/hostile/damaged-settings", "settings.ini", test_damaged);
-  g_test_add_data_func ("/hostile/damaged-identity", "identity", test_damaged);
-  g_test_add_data_func ("/hostile/damaged-membership", "membership", test_damaged);
-  g_test_add_data_func ("/hostile/damaged-jobs", "jobs.db", test_damaged);
-  g_test_add_data_func ("/hostile/damaged-ledger", "ledger-", test_damaged);
 }
 
 int

@@ -1,8 +1,11 @@
 #include "widgets/app/inf-gate.h"
 
+#include "common/inf-damaged-file.h"
 #include "widgets/app/inf-service-page.h"
 #include "widgets/app/inf-sign-in.h"
 #include "widgets/inf-accessible.h"
+
+#include <glib/gi18n.h>
 
 /**
  * InfGate:
@@ -19,7 +22,8 @@ struct _InfGate
   InfServicePage *service_page;
   InfSignIn *sign_in;
   gboolean is_settled; /* what there is to show was known once */
-  GtkWidget *content;  /* owned by the stack */
+  gboolean has_warned;
+  GtkWidget *content; /* owned by the stack */
 };
 
 enum
@@ -56,6 +60,24 @@ update_gate (InfGate *self)
 }
 
 static void
+warn_of_damaged_files (InfGate *self)
+{
+  const char *state_dir = inf_dbus_node1_get_state_directory (inf_service_get_node (self->service));
+  g_auto (GStrv) warnings = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
+
+  if (!warnings || !warnings[0] || self->has_warned)
+    return;
+  self->has_warned = TRUE;
+  for (guint i = 0; warnings[i]; i++)
+    warnings[i][0] = g_ascii_toupper (warnings[i][0]);
+  g_autofree char *body = g_strjoinv ("\n\n", warnings);
+  GtkWidget *dialog = adw_message_dialog_new (GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))),
+                                              _ ("Damaged Files"), body);
+  adw_message_dialog_add_response (ADW_MESSAGE_DIALOG (dialog), "close", _ ("_Close"));
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+static void
 on_service_state (InfGate *self)
 {
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
@@ -66,6 +88,7 @@ on_service_state (InfGate *self)
       for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
         g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (update_gate),
                                  self, G_CONNECT_SWAPPED);
+      warn_of_damaged_files (self);
     }
   update_gate (self);
 }

@@ -1,5 +1,6 @@
 #include "grid/host/inf-host-lease-private.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 
 #include <string.h>
@@ -23,9 +24,12 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static gint64
 count_left_us (InfHostLease *self)
 {
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  gint64 elapsed_us = inf_clock_get_boottime_us () - self->granted_boottime_us;
+
   if (self->state == INF_HOST_LEASE_STAGING)
     return FETCHING_US;
-  return inf_lease_get_terms (self->lease)->expires_unix_us + self->staged_us - g_get_real_time ();
+  return terms->expires_unix_us - terms->signed_unix_us + self->staged_us - elapsed_us;
 }
 
 static gboolean

@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-cgroup.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-systemd-scope.h"
 
@@ -12,7 +13,7 @@
 
 #define ROOT "/sys/fs/cgroup"
 #define DEFAULT_PROCESSES 1024
-#define SWEEP_AGE_S 60
+#define SWEEP_AGE_US G_TIME_SPAN_MINUTE
 
 /* The control group of one sandbox: a scope of systemd's in the unified hierarchy, else groups
  * below the daemon's in version 1's memory and pids hierarchies. */
@@ -75,21 +76,21 @@ own_group (const char *controller)
 }
 
 /* Groups whose keeper was killed before it could remove them. One in use can't be removed; one that
- * is just being made is young. */
+ * is just being made is young. A group's name ends with @ and the boot time of its creation. */
 static void
 sweep (const char *parent)
 {
   g_autoptr (GDir) dir = g_dir_open (parent, 0, NULL);
-  gint64 now_s = g_get_real_time () / G_USEC_PER_SEC;
+  gint64 now_us = inf_clock_get_boottime_us ();
   const char *name;
 
   while (dir && (name = g_dir_read_name (dir)))
     {
       g_autofree char *path = g_build_filename (parent, name, NULL);
-      struct stat info;
+      const char *at = strrchr (name, '@');
 
-      if (g_str_has_prefix (name, INF_CGROUP_PREFIX) && stat (path, &info) == 0
-          && now_s - info.st_ctime > SWEEP_AGE_S)
+      if (g_str_has_prefix (name, INF_CGROUP_PREFIX) && at
+          && now_us - g_ascii_strtoll (at + 1, NULL, 10) > SWEEP_AGE_US)
         rmdir (path);
     }
 }
@@ -105,7 +106,7 @@ make_dir (const char *hierarchy, const char *controller, const char *name)
     return NULL;
   parent = g_build_filename (hierarchy, group, NULL);
   sweep (parent);
-  dir = g_build_filename (parent, name, NULL);
+  dir = g_strdup_printf ("%s/%s@%" G_GINT64_FORMAT, parent, name, inf_clock_get_boottime_us ());
   return mkdir (dir, 0755) == 0 ? g_steal_pointer (&dir) : NULL;
 }
 

@@ -121,8 +121,10 @@ test_is_kept_for_the_owner_alone (void)
   g_assert_cmpint (stat (path, &status), ==, 0);
   g_assert_cmpint (status.st_mode & 0777, ==, 0600);
   g_assert_true (g_file_set_contents (path, "short\n", -1, NULL));
-  g_assert_null (inf_web_key_load (dir, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved*");
+  g_autoptr (InfWebKey) replaced = inf_web_key_load (dir, &error);
+  g_test_assert_expected_messages ();
+  g_assert_nonnull (replaced);
   g_assert_true (inf_tree_remove (dir, NULL));
 }
 

@@ -129,9 +129,9 @@ test_the_oldest_expires_first (void)
 {
   g_autoptr (InfRequestBook) book = inf_request_book_new ();
 
-  g_assert_cmpint (inf_request_book_next_expiry_unix_us (book), ==, 0);
+  g_assert_cmpint (inf_request_book_next_expiry_us (book), ==, 0);
   open_one (book, 1);
-  g_assert_cmpint (inf_request_book_next_expiry_unix_us (book), ==,
+  g_assert_cmpint (inf_request_book_next_expiry_us (book), ==,
                    NOW_UNIX_US + INF_REQUEST_LIFETIME_US);
 }
 

@@ -234,10 +234,12 @@ test_a_damaged_list_is_no_end (Fixture *f, gconstpointer data)
 
   close_owner_files (f);
   g_assert_true (g_file_set_contents (f->list, "nonsense", -1, NULL));
-  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*is damaged*");
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved*");
   open_owner_files (f);
   g_test_assert_expected_messages ();
   g_assert_null (inf_owner_files_look (f->owner_files, &id));
+  close_owner_files (f);
+  open_owner_files (f);
   /* what it was is still here, and can be removed */
   g_assert_true (inf_store_remove_unneeded (f->store, &id, NULL));
 }

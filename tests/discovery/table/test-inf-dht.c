@@ -308,7 +308,11 @@ test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
 static void
 forge (Fixture *fixture)
 {
-  static const InfDbSchema schema = { .what = "table", .application_id = 0x496e6654, .sql = "" };
+  static const InfDbSchema schema
+      = { .what = "table",
+          .application_id = 0x496e6654,
+          .sql
+          = "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;" };
   g_autoptr (GDir) dir = g_dir_open (fixture->dir, 0, NULL);
   g_autoptr (GError) error = NULL;
   const char *name;

@@ -302,6 +302,23 @@ test_a_better_way_is_no_coming_and_going (void)
 }
 
 static void
+test_a_clock_step_changes_only_timestamps (void)
+{
+  g_autoptr (Room) room = room_new ();
+
+  enter (room, 1, 1);
+  connect_guest (room, 2, 2);
+  gint64 deadline_us = inf_chat_room_get_deadline (room->room);
+  inf_chat_room_set_calendar (room->room, room->now_unix_us + G_TIME_SPAN_HOUR, room->now_unix_us);
+  inf_chat_room_expire (room->room, room->now_unix_us);
+  say_text (room, 1, 1, 1, "later");
+  g_assert_false (room->is_closed[2]);
+  g_assert_cmpint (inf_chat_room_get_deadline (room->room), ==, deadline_us);
+  g_assert_cmpint (((InfChatEntry *)room->kept->pdata[0])->time_unix_us, ==,
+                   room->now_unix_us + G_TIME_SPAN_HOUR);
+}
+
+static void
 test_who_is_lost_has_left_after_a_while (void)
 {
   g_autoptr (Room) room = room_new ();
@@ -566,6 +583,7 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/history", test_a_newcomer_hears_what_was_said);
   g_test_add_func ("/chat-room/large-history", test_history_has_a_largest_size);
   g_test_add_func ("/chat-room/better-way", test_a_better_way_is_no_coming_and_going);
+  g_test_add_func ("/chat-room/clock-step", test_a_clock_step_changes_only_timestamps);
   g_test_add_func ("/chat-room/lost", test_who_is_lost_has_left_after_a_while);
   g_test_add_func ("/chat-room/two-visits", test_two_of_one_member_don_t_hide_each_other);
   g_test_add_func ("/chat-room/founder", test_the_founder_mutes_and_removes);

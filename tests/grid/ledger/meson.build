@@ -10,11 +10,11 @@ foreach name : [
 endforeach
 
 test('inf-ledger-crash',
-  executable('test-inf-ledger-crash', 'test-inf-ledger-crash.c', 'inf-crash-vfs.c',
+  executable('test-inf-ledger-crash', 'test-inf-ledger-crash.c', link_with: fake_disk,
     dependencies: [grid_ledger_dep, sqlite_dep]),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 240)
 
 test('inf-credits',
-  executable('test-inf-credits', 'test-inf-credits.c', 'inf-credits-world.c', 'inf-crash-vfs.c',
+  executable('test-inf-credits', 'test-inf-credits.c', 'inf-credits-world.c', link_with: fake_disk,
     dependencies: [grid_ledger_dep, grid_host_dep, grid_submit_dep, sqlite_dep]),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 240)

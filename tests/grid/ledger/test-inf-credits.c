@@ -1,4 +1,4 @@
-#include "tests/grid/ledger/inf-crash-vfs.h"
+#include "tests/common/inf-crash-vfs.h"
 #include "tests/grid/ledger/inf-credits-world.h"
 
 /* Random dealings between peers over a bad network, with peers killed in between: whatever happens,

@@ -1,7 +1,7 @@
 #include "grid/ledger/inf-ledger.h"
 
 #include "common/inf-db.h"
-#include "tests/grid/ledger/inf-crash-vfs.h"
+#include "tests/common/inf-crash-vfs.h"
 #include "tests/grid/ledger/inf-ledger-fixture.h"
 
 #include <signal.h>
@@ -136,7 +136,8 @@ run_script (char **words)
         if (write (done_fd, "", 1) != 1)
           return 5;
     }
-  _exit (0); /* with the ledger open, as after a crash */
+  inf_ledger_close (ledger);
+  _exit (0);
 }
 
 /* Returns: whether the process was killed; @ret_done: how many steps returned before */

@@ -494,17 +494,20 @@ test_newer_file_is_left_alone (Fixture *f, gconstpointer data)
 }
 
 static void
-test_other_files_are_no_ledgers (Fixture *f, gconstpointer data)
+test_damaged_file_is_moved_aside (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GError) database_error = NULL;
-  g_autoptr (GError) text_error = NULL;
+  const char *statements[]
+      = { "PRAGMA application_id = 1", "DELETE FROM account", "UPDATE account SET number = 7" };
 
-  tamper (f, "PRAGMA application_id = 1");
-  f->ledger = inf_ledger_open (f->path, f->owner, &database_error);
-  g_assert_error (database_error, INF_ERROR, INF_ERROR_INVALID);
-  g_assert_true (g_file_set_contents (f->path, "no database", -1, NULL));
-  f->ledger = inf_ledger_open (f->path, f->owner, &text_error);
-  g_assert_error (text_error, INF_ERROR, INF_ERROR_CORRUPT);
+  for (guint i = 0; i < G_N_ELEMENTS (statements); i++)
+    {
+      fixture_grant (f, 100);
+      tamper (f, statements[i]);
+      g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved*");
+      fixture_reopen (f);
+      g_test_assert_expected_messages ();
+      g_assert_cmpuint (inf_ledger_get_balance (f->ledger), ==, 0);
+    }
 }
 
 #define ADD(name, func)                                                                            \
@@ -541,6 +544,6 @@ main (int argc, char **argv)
   ADD ("opens-for-its-owner-only", test_opens_for_its_owner_only);
   ADD ("tampering-is-found", test_tampering_is_found);
   ADD ("newer-file-is-left-alone", test_newer_file_is_left_alone);
-  ADD ("other-files-are-no-ledgers", test_other_files_are_no_ledgers);
+  ADD ("damaged-file-is-moved-aside", test_damaged_file_is_moved_aside);
   return g_test_run ();
 }

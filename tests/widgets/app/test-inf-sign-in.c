@@ -2,6 +2,9 @@
 
 #include "tests/widgets/inf-desktop-node.h"
 #include "tests/widgets/inf-gui-test.h"
+#include "widgets/app/inf-gate.h"
+
+#include <string.h>
 
 typedef struct
 {
@@ -219,6 +222,36 @@ test_finds_invites (void)
     }
 }
 
+static AdwMessageDialog *
+find_dialog (void)
+{
+  g_autoptr (GList) windows = gtk_window_list_toplevels ();
+
+  for (GList *l = windows; l; l = l->next)
+    if (ADW_IS_MESSAGE_DIALOG (l->data))
+      return l->data;
+  return NULL;
+}
+
+static void
+test_warns_of_damaged_files (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, "identity.damaged-1", NULL);
+  g_autofree char *state_dir = g_strdup_printf ("'%s'", fixture->dir);
+  InfGate *gate = g_object_new (INF_TYPE_GATE, "content", gtk_label_new (NULL), NULL);
+
+  g_assert_true (g_file_set_contents (path, "", 0, NULL));
+  inf_desktop_node_set (fixture->node, "Node1.StateDirectory", state_dir);
+  fixture->window = adw_window_new ();
+  adw_window_set_content (ADW_WINDOW (fixture->window), GTK_WIDGET (gate));
+  gtk_window_present (GTK_WINDOW (fixture->window));
+  inf_gate_set_service (gate, fixture->service);
+  inf_service_open (fixture->service);
+  INF_GUI_WAIT (find_dialog () != NULL);
+  g_assert_nonnull (strstr (adw_message_dialog_get_body (find_dialog ()), path));
+  gtk_window_destroy (GTK_WINDOW (find_dialog ()));
+}
+
 #define ADD(path, function)                                                                        \
   g_test_add ("/sign-in/" path, Fixture, NULL, set_up, function, tear_down)
 
@@ -235,6 +268,7 @@ main (int argc, char **argv)
   ADD ("joins-with-what-was-dropped", test_joins_with_what_was_dropped);
   ADD ("joining-can-be-cancelled", test_joining_can_be_cancelled);
   ADD ("what-is-no-invite-is-told", test_what_is_no_invite_is_told);
+  ADD ("warns-of-damaged-files", test_warns_of_damaged_files);
   g_test_add_func ("/sign-in/finds-invites", test_finds_invites);
   return g_test_run ();
 }

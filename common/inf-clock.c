@@ -1,0 +1,51 @@
+#include "common/inf-clock.h"
+
+#include <time.h>
+
+/* Two clocks can't be read at the same instant. */
+#define MIN_STEP_US G_TIME_SPAN_SECOND
+
+/* Returns: the time since this machine started, including time in suspend */
+gint64
+inf_clock_get_boottime_us (void)
+{
+  struct timespec now = { 0 };
+
+  clock_gettime (CLOCK_BOOTTIME, &now);
+  return (gint64)now.tv_sec * G_USEC_PER_SEC + now.tv_nsec / 1000;
+}
+
+/* Returns: how long this machine has been suspended since it started */
+gint64
+inf_clock_get_suspended_us (void)
+{
+  return inf_clock_get_boottime_us () - g_get_monotonic_time ();
+}
+
+/* Returns: when this machine started, by the calendar clock as it is set now. Add it to a boot time
+ * to get a timestamp */
+gint64
+inf_clock_get_boot_unix_us (void)
+{
+  return g_get_real_time () - inf_clock_get_boottime_us ();
+}
+
+/**
+ * inf_clock_take_step_us:
+ * @boot_unix_us: (inout): an earlier result of inf_clock_get_boot_unix_us(); updated after a step
+ *
+ * Add the result to earlier timestamps to keep them comparable with new ones.
+ *
+ * Returns: how far the calendar clock has stepped since then, negative if backward; 0 if by less
+ *   than a second
+ */
+gint64
+inf_clock_take_step_us (gint64 *boot_unix_us)
+{
+  gint64 step_us = inf_clock_get_boot_unix_us () - *boot_unix_us;
+
+  if (ABS (step_us) < MIN_STEP_US)
+    return 0;
+  *boot_unix_us += step_us;
+  return step_us;
+}
