@@ -124,11 +124,12 @@ damage (const char *host, const char *pattern)
 static void
 test_damaged_files (void)
 {
-  const char *const names[] = { "settings.ini", "gossip",  "files",      "folders", "traffic",
-                                "web-token",    "chat.db", "history.db", "table-",  "ledger-" };
+  const char *const names[]
+      = { "settings.ini", "gossip",     "files",  "folders", "traffic",          "web-token",
+          "chat.db",      "history.db", "table-", "ledger-", "identity.failures" };
 
   grid_must (grid, "elm", "daemon", "stop", NULL);
-  damage ("elm", "settings.ini gossip files folders traffic web-token *.db");
+  damage ("elm", "settings.ini gossip files folders traffic web-token identity.failures *.db");
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)

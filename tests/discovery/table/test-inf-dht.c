@@ -304,9 +304,8 @@ test_a_member_has_a_quota (Fixture *fixture, gconstpointer unused)
                    INF_DHT_DONE);
 }
 
-/* An owner can write into its own store what it likes. */
-static void
-forge (Fixture *fixture)
+static InfDb *
+open_store (Fixture *fixture)
 {
   static const InfDbSchema schema
       = { .what = "table",
@@ -320,9 +319,17 @@ forge (Fixture *fixture)
   while ((name = g_dir_read_name (dir)) && !g_str_has_suffix (name, ".db"))
     ;
   g_autofree char *path = g_build_filename (fixture->dir, name, NULL);
-  g_autoptr (InfDb) db = inf_db_open (path, &schema, &error);
+  InfDb *db = inf_db_open (path, &schema, &error);
   g_assert_no_error (error);
+  return db;
+}
 
+/* An owner can write into its own store what it likes. */
+static void
+forge (Fixture *fixture)
+{
+  g_autoptr (InfDb) db = open_store (fixture);
+  g_autoptr (GError) error = NULL;
   g_autoptr (InfDbStatement) read
       = inf_db_prepare (db, "SELECT row FROM rows WHERE name = 'key/user/a'", &error);
   g_assert_true (inf_db_step (db, read, NULL, &error));
@@ -353,6 +360,23 @@ test_a_forged_value_is_found_out (Fixture *fixture, gconstpointer unused)
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
+static void
+test_a_store_with_an_invalid_row_is_replaced (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (GError) error = NULL;
+
+  put (fixture, "user/a", "1", &error);
+  stop_table (fixture);
+  InfDb *db = open_store (fixture);
+  g_assert_true (inf_db_run (db, "UPDATE rows SET row = x'ff' WHERE name = 'key/user/a'", NULL));
+  inf_db_close (db);
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved*");
+  start_table (fixture);
+  put (fixture, "user/b", "2", &error);
+  g_assert_no_error (error);
+  g_test_assert_expected_messages ();
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -368,6 +392,7 @@ main (int argc, char **argv)
   ADD ("/table/merge", test_owners_merge_every_put);
   ADD ("/table/quota", test_a_member_has_a_quota);
   g_test_add_func ("/table/whose-key", test_a_reader_checks_whose_key_it_is);
+  ADD ("/table/invalid-row", test_a_store_with_an_invalid_row_is_replaced);
   ADD ("/table/forged", test_a_forged_value_is_found_out);
   return g_test_run ();
 }
