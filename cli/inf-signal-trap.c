@@ -1,6 +1,7 @@
 #include "cli/inf-signal-trap.h"
 
-#include <glib-unix.h>
+#include "common/inf-signal.h"
+
 #include <signal.h>
 
 static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
@@ -30,6 +31,8 @@ on_signal (gpointer user_data)
 /**
  * inf_signal_trap_new:
  * @traps_hang_up: whether SIGHUP calls @func too
+ *
+ * Signals that are ignored stay ignored.
  */
 InfSignalTrap *
 inf_signal_trap_new (gboolean traps_hang_up, InfSignalFunc func, gpointer user_data)
@@ -40,7 +43,8 @@ inf_signal_trap_new (gboolean traps_hang_up, InfSignalFunc func, gpointer user_d
     {
       trap->handlers[i] = (Handler){ numbers[i], func, user_data };
       if (numbers[i] != SIGHUP || traps_hang_up)
-        trap->handlers[i].source = g_unix_signal_add (numbers[i], on_signal, &trap->handlers[i]);
+        trap->handlers[i].source
+            = inf_signal_add_unless_ignored (numbers[i], on_signal, &trap->handlers[i]);
     }
   return trap;
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -99,10 +100,14 @@ open_log (Start *start, GError **error)
   return TRUE;
 }
 
+/* The node outlives the command that starts it. It must not depend on that command's terminal, or
+ * pass the signals that the command ignores on to every job. */
 static void
 enter_own_session (gpointer user_data)
 {
   setsid ();
+  for (int number = 1; number < NSIG; number++)
+    signal (number, SIG_DFL);
 }
 
 /* infinityd runs in the root directory, so that it keeps no file system busy: what names a place

@@ -6,6 +6,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "common/inf-signal.h"
 #include "config.h"
 #include "grid/sandbox/inf-autogroup.h"
 
@@ -179,14 +180,14 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
   g_autoptr (InfInviteFile) invite = inf_invite_file_new (node);
   g_autoptr (InfUpdateWatch) updates = inf_update_watch_new (path, on_updated, &program);
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),
-                      g_unix_signal_add (SIGINT, on_signal, &program) };
+                      inf_signal_add_unless_ignored (SIGINT, on_signal, &program) };
   g_main_loop_run (loop);
   *ret_renews = program.renews && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);
   /* A signal may be the end of the session; only Quit is surely the owner's word. */
   if (program.n_signals == 0 && !program.renews)
     inf_autostart_set_wanted (state_dir, FALSE);
   for (guint i = 0; i < G_N_ELEMENTS (sources); i++)
-    g_source_remove (sources[i]);
+    g_clear_handle_id (&sources[i], g_source_remove);
   g_clear_handle_id (&program.renewal_timer, g_source_remove);
   return TRUE;
 }
@@ -210,6 +211,12 @@ main (int argc, char **argv)
       "State lies in $INFINITY_HOME, else in "
       "$XDG_STATE_HOME/infinity\n(on a network file system, in a subdirectory for each machine).");
   g_option_context_add_main_entries (options, entries, NULL);
+  /* GLib would ignore arguments, and print the help for "-host". */
+  if (argc > 1 && !g_str_has_prefix (argv[1], "--") && !g_str_equal (argv[1], "-h"))
+    {
+      g_printerr ("infinityd: unexpected argument %s; try --help\n", argv[1]);
+      return 2;
+    }
   if (!g_option_context_parse (options, &argc, &argv, &error))
     {
       g_printerr ("infinityd: %s\n", error->message);

@@ -1,6 +1,7 @@
 #include "lab/inf-lab-attach.h"
 
 #include "common/inf-error.h"
+#include "common/inf-signal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,7 +36,8 @@ catch_signals (sigset_t *ret_old)
 
   sigemptyset (&signals);
   for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
-    sigaddset (&signals, numbers[i]);
+    if (!inf_signal_is_ignored (numbers[i]))
+      sigaddset (&signals, numbers[i]);
   sigprocmask (SIG_BLOCK, &signals, ret_old);
   return signalfd (-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
 }

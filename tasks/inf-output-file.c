@@ -196,7 +196,9 @@ inf_output_file_discard_all_on_signals (void)
 
   for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
     {
-      struct sigaction action = { .sa_handler = discard_and_die };
-      sigaction (signals[i], &action, NULL);
+      struct sigaction action = { .sa_handler = discard_and_die }, inherited;
+
+      if (sigaction (signals[i], NULL, &inherited) == 0 && inherited.sa_handler != SIG_IGN)
+        sigaction (signals[i], &action, NULL);
     }
 }

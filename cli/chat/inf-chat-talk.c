@@ -6,6 +6,7 @@
 #include "common/inf-json.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-signal.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -530,11 +531,11 @@ inf_chat_talk (InfClient *client, const char *room, gboolean is_json, GError **e
   talk.input = g_string_new (NULL);
   if (!is_json && isatty (STDIN_FILENO) && inf_terminal_is_output ())
     talk.screen = inf_chat_screen_new (on_screen, &talk);
-  guint signals[] = { g_unix_signal_add (SIGTERM, on_signal, talk.loop),
-                      g_unix_signal_add (SIGHUP, on_signal, talk.loop) };
+  guint signals[] = { inf_signal_add_unless_ignored (SIGTERM, on_signal, talk.loop),
+                      inf_signal_add_unless_ignored (SIGHUP, on_signal, talk.loop) };
   g_main_loop_run (talk.loop);
   for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
-    g_source_remove (signals[i]);
+    g_clear_handle_id (&signals[i], g_source_remove);
   g_signal_handler_disconnect (connection, closed);
   int status = talk.screen && !talk.is_over ? INF_EXIT_SUCCESS : talk.status;
   talk_clear (&talk);

@@ -323,7 +323,7 @@ on_signal (int number, gpointer user_data)
  * @flags: what to do besides waiting
  * @error: why there is no proxy for the jobs
  *
- * From here on SIGINT, SIGTERM and SIGHUP are the watch's.
+ * From here on SIGINT, SIGTERM and SIGHUP are the watch's, unless they are ignored.
  *
  * Returns: (transfer full) (nullable): a watch without a job yet
  */

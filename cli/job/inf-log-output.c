@@ -15,7 +15,7 @@
 struct _InfLogOutput
 {
   int fd;
-  InfTextFilter *filter; /* NULL when nothing is filtered */
+  InfTextFilter *filter; /* NULL unless @fd is a terminal */
   gboolean drops_reports;
   InfReportFilter reports;
   gboolean is_inside_line;
@@ -81,6 +81,9 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
           struct pollfd wait = { .fd = output->fd, .events = POLLOUT };
           poll (&wait, 1, 1000);
         }
+      /* The terminal was closed. Only SIGHUP decides whether that ends the job. */
+      else if (errno == EIO && output->filter)
+        return TRUE;
       else if (errno != EINTR)
         {
           int saved = errno;

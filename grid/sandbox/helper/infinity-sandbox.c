@@ -231,6 +231,8 @@ receive_config (int control_fd, GError **error)
 static void
 block_signals (sigset_t *ret_signals)
 {
+  /* Signals from infinityd's terminal are for infinityd, which may ignore them under nohup. */
+  setpgid (0, 0);
   sigemptyset (ret_signals);
   sigaddset (ret_signals, SIGTERM);
   sigaddset (ret_signals, SIGINT);
