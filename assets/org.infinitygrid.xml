@@ -452,7 +452,7 @@
   -->
   <interface name="org.infinitygrid.Jobs1">
     <!-- What Submit would do now. Answers an a{sv}: possible b; reason s; cause a{sv}, as of a job; hosts a(sut) (name, slots, price
-         per second); price-per-minute t; worst-case t; credits-last-us x, only where the balance lasts
+         per second); price-per-minute t; worst-case t; time-limit-us t; credits-last-us x, only where the balance lasts
          less than the time limit; separate-folders b, whether several hosts would each have their own /job (false for tasks,
          which don't use it to communicate). Nothing is spent or reserved. -->
     <method name="Plan">

@@ -208,29 +208,11 @@ run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GErr
   return command->run (arguments, error);
 }
 
-/* Returns: (transfer full): a copy of @argv, in which mpirun's "-np" and Slurm's "-n4" and "-N4"
- * are what GLib knows. A program's arguments are taken from @argv, and so stay as they are. */
-static char **
-spell_out (const InfCommand *command, int argc, char **argv)
-{
-  char **words = g_new0 (char *, argc + 1);
-
-  for (int i = 0; i < argc; i++)
-    if (command->is_strict && g_str_equal (argv[i], "-np"))
-      words[i] = g_strdup ("-n");
-    else if (command->is_strict && argv[i][0] == '-' && g_ascii_tolower (argv[i][1]) == 'n'
-             && g_ascii_isdigit (argv[i][2]))
-      words[i] = g_strconcat (argv[i][1] == 'n' ? "--ranks=" : "--nodes=", argv[i] + 2, NULL);
-    else
-      words[i] = g_strdup (argv[i]);
-  return words;
-}
-
 /**
  * inf_command_run:
  * @command: a command
  * @argc: the length of @argv
- * @argv: the command's last word and what was written after it
+ * @argv: (array zero-terminated=1): the command's last word and what was written after it
  *
  * Returns: the exit status
  */
@@ -246,8 +228,9 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
     return command->main (argc, argv);
 
   context = make_context (command);
-  words = spell_out (command, argc, argv);
-  gboolean is_parsed = g_option_context_parse_strv (context, &words, &error);
+  words = inf_option_words_normalize (argv, command->options, command->foreign_options,
+                                      command->is_strict, &error);
+  gboolean is_parsed = words && g_option_context_parse_strv (context, &words, &error);
   /* GLib leaves the “--” where a word with a dash follows */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
     if (g_str_equal (words[i], "--"))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cli/inf-exit.h"
+#include "cli/inf-option-words.h"
 
 #include <glib.h>
 
@@ -34,6 +35,7 @@ typedef enum
  * @summary: one line
  * @details: (nullable): paragraphs below the options in its help
  * @options: (nullable) (array zero-terminated=1): its options
+ * @foreign_options: (nullable): options of other programs that it translates or explains
  * @min_arguments: the fewest arguments
  * @max_arguments: the most arguments
  * @is_strict: whether what follows the first argument is no option of ours, whatever it looks like
@@ -52,6 +54,7 @@ typedef struct
   const char *summary;
   const char *details;
   const GOptionEntry *options;
+  const InfForeignOption *foreign_options;
   guint min_arguments;
   guint max_arguments;
   gboolean is_strict;

@@ -77,6 +77,35 @@ inf_quantity_format_duration (gint64 duration_us)
 }
 
 /**
+ * inf_quantity_format_limit:
+ * @limit_us: a time limit
+ *
+ * Returns: (transfer full): the limit in words, to the second: "1 hour", "1 day 30 minutes"
+ */
+char *
+inf_quantity_format_limit (guint64 limit_us)
+{
+  static const struct
+  {
+    const char *name;
+    guint seconds;
+  } units[] = { { "day", 86400 }, { "hour", 3600 }, { "minute", 60 }, { "second", 1 } };
+  guint64 seconds = limit_us / G_USEC_PER_SEC;
+  GString *text = g_string_new (seconds == 0 ? "0 seconds" : "");
+
+  for (guint i = 0; i < G_N_ELEMENTS (units); i++)
+    {
+      guint64 count = seconds / units[i].seconds;
+
+      seconds %= units[i].seconds;
+      if (count > 0)
+        g_string_append_printf (text, "%s%" G_GUINT64_FORMAT " %s%s", text->len ? " " : "", count,
+                                units[i].name, count == 1 ? "" : "s");
+    }
+  return g_string_free (text, FALSE);
+}
+
+/**
  * inf_quantity_format_time:
  * @unix_us: a time in microseconds since 1970
  *
@@ -152,7 +181,8 @@ inf_quantity_parse_credits (const char *text, guint64 *ret_ucredits, GError **er
 
 /**
  * inf_quantity_parse_size:
- * @text: a whole number of bytes, or of the binary units K, M, G, T ("512M", "2GiB")
+ * @text: a whole number with B or a binary unit K, M, G, T ("512M", "2GiB"). Without a unit it is
+ *   bytes, but must be 0 or at least 1 MiB: other programs read smaller numbers as megabytes
  * @ret_size_bytes: (out): the size
  * @error: %G_OPTION_ERROR_BAD_VALUE
  *
@@ -161,14 +191,21 @@ inf_quantity_parse_credits (const char *text, guint64 *ret_ucredits, GError **er
 gboolean
 inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **error)
 {
-  static const char expected[] = "a size: a whole number, then nothing, K, M, G or T";
+  static const char expected[] = "a size: a whole number with the unit B, K, M, G or T";
   static const char units[] = "KMGT";
   const char *cursor = text;
   guint64 size;
 
   if (!read_digits (&cursor, &size))
     return refuse (text, expected, error);
-  if (*cursor)
+  if (!*cursor && size > 0 && size < 1 << 20)
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "the size “%s” needs a unit: write %sM for megabytes, or use B, K, G or T", text,
+                   text);
+      return FALSE;
+    }
+  if (*cursor && g_ascii_strcasecmp (cursor, "B") != 0)
     {
       const char *unit = strchr (units, g_ascii_toupper (*cursor));
       guint64 factor;
@@ -189,7 +226,7 @@ inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **err
 
 /**
  * inf_quantity_parse_duration:
- * @text: seconds, or numbers with the units s, m, h, d ("90", "15m", "1h30m")
+ * @text: numbers with the units s, m, h, d ("90s", "1h30m"), or "0"
  * @ret_seconds: (out): the duration in seconds
  * @error: %G_OPTION_ERROR_BAD_VALUE
  *
@@ -198,7 +235,7 @@ inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **err
 gboolean
 inf_quantity_parse_duration (const char *text, guint64 *ret_seconds, GError **error)
 {
-  static const char expected[] = "a duration: seconds, or numbers with s, m, h or d";
+  static const char expected[] = "a duration: each number needs the unit s, m, h or d, as in 1h30m";
   const char *cursor = text;
   guint64 seconds = 0;
 
@@ -220,7 +257,10 @@ inf_quantity_parse_duration (const char *text, guint64 *ret_seconds, GError **er
           factor = 60;
           break;
         case 's':
+          break;
         case '\0':
+          if (value > 0)
+            return refuse (text, expected, error);
           break;
         default:
           return refuse (text, expected, error);

@@ -9,6 +9,7 @@ G_BEGIN_DECLS
 char *inf_quantity_format_credits (gint64 ucredits);
 char *inf_quantity_format_size (guint64 size_bytes);
 char *inf_quantity_format_duration (gint64 duration_us);
+char *inf_quantity_format_limit (guint64 limit_us);
 char *inf_quantity_format_time (gint64 unix_us);
 
 gboolean inf_quantity_parse_credits (const char *text, guint64 *ret_ucredits, GError **error);

@@ -30,7 +30,7 @@ infinity_agent = executable('infinity-agent', 'mpi/infinity-agent.c',
   install: true, install_dir: libexec_dir)
 
 # Started once per rank, and gone at once: plain C too.
-infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c',
+infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c', include_directories: root_inc,
   install: true, install_dir: libexec_dir)
 
 # Either end of the folder that the hosts of a job share.

@@ -36,7 +36,7 @@ typedef struct
 static char *
 read_all (const char *path, size_t *ret_size_bytes, InfTaskError *error)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  int fd = strcmp (path, "-") == 0 ? dup (STDIN_FILENO) : open (path, O_RDONLY | O_CLOEXEC);
   size_t size_bytes = 0, capacity = 1 << 16;
   char *text = inf_task_alloc (capacity, 1);
   ssize_t n = fd < 0 ? -1 : 1;

@@ -1,4 +1,5 @@
 #include "config.h"
+#include "tasks/inf-option-error.h"
 #include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-output-file.h"
 #include "tasks/ping/inf-ping-report.h"
@@ -40,16 +41,16 @@ parse_options (int argc, char **argv, Options *options, InfTaskError *error)
   int option;
 
   opterr = 0;
-  while ((option = getopt_long (argc, argv, "jhV", long_options, NULL)) != -1)
-    if (option == 'j')
+  while ((option = getopt_long (argc, argv, ":j" INF_OPTION_HELP_LETTERS, long_options, NULL))
+         != -1)
+    if (!inf_option_check (option, argv, error))
+      return false;
+    else if (option == 'j')
       options->json = true;
     else if (option == 'h')
       options->help = true;
-    else if (option == 'V')
-      options->version = true;
     else
-      return inf_task_error_set (error, INF_TASK_USAGE, "%.256s is not an option; try --help",
-                                 argv[optind - 1]);
+      options->version = true;
   if (optind < argc)
     return inf_task_error_set (error, INF_TASK_USAGE, "%.256s: no argument is expected; try --help",
                                argv[optind]);

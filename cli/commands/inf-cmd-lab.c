@@ -1,5 +1,6 @@
 #include "cli/commands/inf-cmd-lab.h"
 
+#include "cli/inf-option-words.h"
 #include "common/inf-error.h"
 #include "lab/inf-lab-attach.h"
 #include "lab/inf-lab.h"
@@ -359,7 +360,8 @@ print_help (void)
 }
 
 static gboolean
-parse (const Subcommand *subcommand, int *argc, char ***argv, Options *options, GError **error)
+parse (const Subcommand *subcommand, char **argv, Options *options, char ***ret_words,
+       GError **error)
 {
   g_autofree char *parameters = g_strdup_printf (
       "%s%s- %s", subcommand->arguments, *subcommand->arguments ? " " : "", subcommand->summary);
@@ -378,40 +380,40 @@ parse (const Subcommand *subcommand, int *argc, char ***argv, Options *options, 
           { NULL } };
   const GOptionEntry json_entry[]
       = { { "json", 0, 0, G_OPTION_ARG_NONE, &options->json, "Print JSON", NULL }, { NULL } };
+  g_autoptr (GArray) entries = g_array_new (TRUE, TRUE, sizeof (GOptionEntry));
 
   if (subcommand->run != run_list)
-    g_option_context_add_main_entries (context, name_entry, NULL);
+    g_array_append_vals (entries, name_entry, 1);
   if (subcommand->run == run_start)
-    g_option_context_add_main_entries (context, start_entries, NULL);
+    g_array_append_vals (entries, start_entries, G_N_ELEMENTS (start_entries) - 1);
   if (subcommand->run == run_list || subcommand->run == run_status)
-    g_option_context_add_main_entries (context, json_entry, NULL);
+    g_array_append_vals (entries, json_entry, 1);
+  g_option_context_add_main_entries (context, (GOptionEntry *)entries->data, NULL);
   if (subcommand->details)
     g_option_context_set_description (context, subcommand->details);
   /* The options of the command to run are not ours. */
   g_option_context_set_strict_posix (context, TRUE);
-  return g_option_context_parse (context, argc, argv, error);
+  *ret_words = inf_option_words_normalize (argv, (GOptionEntry *)entries->data, NULL, TRUE, error);
+  return *ret_words && g_option_context_parse_strv (context, ret_words, error);
 }
 
 static int
-run_subcommand (const Subcommand *subcommand, int argc, char **argv)
+run_subcommand (const Subcommand *subcommand, char **argv)
 {
   g_autofree char *program = g_strdup_printf ("infinity lab %s", subcommand->verb);
-  g_autofree char **args = g_new0 (char *, argc + 1);
-  char **parsed = args;
+  g_auto (GStrv) parsed = NULL;
   const char *default_name = g_getenv ("INFINITY_LAB");
   Options options = { .verb = subcommand->verb, .n_hosts = 5 };
   g_autoptr (GError) error = NULL;
   int status = EXIT_USAGE;
 
-  /* Parsing takes words out of the array, not out of the caller's. */
-  memcpy (args, argv, sizeof (char *) * (gsize)argc);
-  args[0] = program;
   g_set_prgname (program);
-  if (!parse (subcommand, &argc, &parsed, &options, &error))
+  if (!parse (subcommand, argv, &options, &parsed, &error))
     {
       g_printerr ("%s: %s\n", program, error->message);
     }
-  else if ((guint)argc - 1 < subcommand->min_words || (guint)argc - 1 > subcommand->max_words)
+  else if (g_strv_length (parsed + 1) < subcommand->min_words
+           || g_strv_length (parsed + 1) > subcommand->max_words)
     {
       g_printerr ("usage: %s [OPTION…] %s\n", program, subcommand->arguments);
     }
@@ -448,7 +450,7 @@ inf_cmd_lab (int argc, char **argv)
     }
   for (guint i = 0; i < G_N_ELEMENTS (subcommands); i++)
     if (strcmp (verb, subcommands[i].verb) == 0)
-      return run_subcommand (&subcommands[i], argc - 1, argv + 1);
+      return run_subcommand (&subcommands[i], argv + 1);
   g_printerr ("infinity lab: no subcommand %s; see: infinity lab --help\n", verb);
   return EXIT_USAGE;
 }

@@ -1,13 +1,16 @@
 #include "client/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-json.h"
+#include "common/inf-task-arguments.h"
 
 #include <string.h>
 
@@ -90,11 +93,31 @@ print_help (GVariant *task)
   inf_terminal_print (text->str);
 }
 
+/* Returns: (transfer full) (nullable): a job of a program that is no built-in task */
+static GVariant *
+build_program_spec (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) spec = inf_job_request_build (&opt, NULL, arguments, error);
+  g_autoptr (GError) refusal = NULL;
+
+  if (spec && !inf_batch_script_check_job (spec, ".", &refusal))
+    {
+      g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
+      return NULL;
+    }
+  if (spec && !strchr (arguments[0], '/'))
+    hint_at_file (arguments[0]);
+  if (spec)
+    hint_at_inputs (arguments + 1);
+  return g_steal_pointer (&spec);
+}
+
 /* Connects, and makes a job of the command line. A program of one's own is looked at first: when it
  * can't be read, no infinityd is started for it. %NULL without an error: there is nothing to run.
- */
+ *
+ * @ret_task: (out) (nullable): the built-in task that the program is */
 static GVariant *
-build_spec (char **arguments, InfClient **ret_client, GError **error)
+build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GError **error)
 {
   g_autoptr (GVariant) task = NULL, spec = NULL;
 
@@ -103,8 +126,7 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
     arguments++;
   if (strchr (arguments[0], '/'))
     {
-      spec = inf_job_request_build (&opt, NULL, arguments, error);
-      hint_at_inputs (arguments + 1);
+      spec = build_program_spec (arguments, error);
       *ret_client = spec ? inf_client_connect (error) : NULL;
       return *ret_client ? g_steal_pointer (&spec) : NULL;
     }
@@ -116,13 +138,84 @@ build_spec (char **arguments, InfClient **ret_client, GError **error)
       print_help (task);
       return NULL;
     }
-  spec = inf_job_request_build (&opt, task, arguments, error);
-  if (spec && !task)
+  if (!task)
+    return build_program_spec (arguments, error);
+  *ret_task = g_variant_ref (task);
+  return inf_job_request_build (&opt, task, arguments, error);
+}
+
+/* For a job that will not read standard input. In a "while read" loop the data is the shell's, so
+ * only data that is certainly meant for this command is an error. */
+static gboolean
+check_unread_input (const char *reason, GError **error)
+{
+  InfRunInputState state = inf_run_input_probe ();
+
+  if (state == INF_RUN_INPUT_GIVEN)
+    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                 "standard input would be ignored: %s. To run without it, add “</dev/null”",
+                 reason);
+  else if (state == INF_RUN_INPUT_POSSIBLE && !inf_list_options.is_quiet)
+    inf_terminal_message ("Standard input is not passed to the job: %s.", reason);
+  return state != INF_RUN_INPUT_GIVEN;
+}
+
+static InfTaskSource
+find_task_source (GVariant *task, GVariant *spec)
+{
+  g_auto (GStrv) args = NULL;
+
+  g_variant_lookup (spec, "args", "^as", &args);
+  InfTaskSource source = inf_task_arguments_find_source (task, args);
+  /* infinityd makes that file the task's input. */
+  return source == INF_TASK_SOURCE_MISSING && opt.inputs ? INF_TASK_SOURCE_FILE : source;
+}
+
+/* Makes redirected input the input of a task that has no other. A terminal is passed on only where
+ * the arguments ask for it.
+ *
+ * @spec: (inout): the job
+ * @ret_reads: (out): whether the task gets standard input */
+static gboolean
+connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError **error)
+{
+  InfTaskSource source = find_task_source (task, *spec);
+  gboolean has_other = source == INF_TASK_SOURCE_FILE || source == INF_TASK_SOURCE_OTHER;
+
+  *ret_reads = source == INF_TASK_SOURCE_STDIN || (!has_other && inf_run_input_is_redirected ());
+  if (has_other)
+    return check_unread_input ("the task does not read it with these arguments", error);
+  if (source == INF_TASK_SOURCE_MISSING && *ret_reads)
     {
-      hint_at_file (arguments[0]);
-      hint_at_inputs (arguments + 1);
+      g_autoptr (GVariant) old_spec = *spec;
+      g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (old_spec);
+      g_auto (GStrv) old_args = NULL;
+
+      g_variant_lookup (old_spec, "args", "^as", &old_args);
+      g_auto (GStrv) args = inf_task_arguments_add_input (task, old_args, "-");
+      g_variant_dict_insert (&dict, "args", "^as", args);
+      *spec = g_variant_ref_sink (g_variant_dict_end (&dict));
     }
-  return g_steal_pointer (&spec);
+  return TRUE;
+}
+
+/* A queued job outlives this command, and so its standard input. */
+static gboolean
+check_submit_input (GVariant *task, GVariant *spec, GError **error)
+{
+  static const char reason[]
+      = "only “infinity run” passes it on; use that, or send a file with --input";
+  InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
+
+  /* The task would use random input instead, so a doubt is enough. */
+  if (source == INF_TASK_SOURCE_STDIN
+      || (source == INF_TASK_SOURCE_MISSING && inf_run_input_probe () != INF_RUN_INPUT_NONE))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "standard input would be ignored: %s", reason);
+      return FALSE;
+    }
+  return check_unread_input (reason, error);
 }
 
 /* An endless loop on a dear host would empty the account in seconds. */
@@ -198,8 +291,11 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, text);
       return FALSE;
     }
-  if (!inf_list_options.is_quiet)
-    inf_terminal_message ("%s%s", possible ? "" : "Waits for hosts: ", text);
+  g_autofree char *limit = inf_job_report_time_limit (plan);
+  if (!inf_list_options.is_quiet && possible)
+    inf_terminal_message ("%s", text);
+  else if (!inf_list_options.is_quiet)
+    inf_terminal_message ("Waits for hosts: %s. %s", text, limit);
   g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
   if (has_separate_folders && !inf_list_options.is_quiet)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
@@ -247,15 +343,17 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
-  g_autoptr (GVariant) spec = build_spec (arguments, &client, error);
-  g_autoptr (GVariant) job = NULL;
+  g_autoptr (GVariant) task = NULL, job = NULL;
+  g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
+  gboolean reads_input = TRUE;
 
   if (!spec)
     return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
-  if (!check_plan (client, spec, error))
+  if ((task && !connect_task_input (task, &spec, &reads_input, error))
+      || !check_plan (client, spec, error))
     return INF_EXIT_FAILURE;
   watch = inf_job_watch_new (client, choose_flags (), error);
-  input = inf_run_input_new ();
+  input = reads_input ? inf_run_input_new () : NULL;
   if (!watch || !inf_job_watch_submit (watch, spec, input, error))
     return INF_EXIT_FAILURE;
   job = inf_job_watch_wait (watch, error);
@@ -265,18 +363,18 @@ run_run (char **arguments, GError **error)
 static int
 run_submit (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) spec = NULL, job = NULL;
+  g_autoptr (GVariant) spec = NULL, task = NULL, job = NULL;
   g_autoptr (InfClient) client = NULL;
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
 
   /* nobody looks on who could try again */
   opt.is_waiting = TRUE;
-  spec = build_spec (arguments, &client, error);
+  spec = build_spec (arguments, &client, &task, error);
   if (!spec)
     return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
   jobs = inf_client_get_jobs (client, error);
-  if (!jobs || !check_plan (client, spec, error)
+  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, error)
       || !inf_dbus_jobs1_call_submit_sync (jobs, spec, &id, NULL, error))
     return INF_EXIT_FAILURE;
   if (!inf_list_options.is_json)
@@ -292,100 +390,135 @@ run_submit (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-#define JOB_ENTRIES                                                                                \
-  { "ranks", 'n', 0, G_OPTION_ARG_STRING, &opt.ranks, "How many processes", "N" },                 \
-      { "nodes", 'N', 0, G_OPTION_ARG_INT, &opt.nodes, "How many hosts", "N" },                    \
-      { "slots", 0, 0, G_OPTION_ARG_INT, &opt.slots, "Slots to lease on each host", "N" },         \
-      { "host", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.hosts, "On these hosts", "NAME,…" },         \
-      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Not on these", "NAME,…" },     \
-      { "input",                                                                                   \
-        'i',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_FILENAME_ARRAY,                                                               \
-        &opt.inputs,                                                                               \
-        "Put a file or folder beside the program on every host (may be repeated)",                 \
-        "FILE[=NAME]" },                                                                           \
-      { "output",                                                                                  \
-        'o',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.outputs,                                                                              \
-        "What to bring home, such as “*.txt” (may be repeated; default: all)",                     \
-        "PATTERN" },                                                                               \
-      { "to",    0,                                                                                \
-        0,       G_OPTION_ARG_FILENAME,                                                            \
-        &opt.to, "Where the outputs go (default: a folder of the node's results)",                 \
-        "DIR" },                                                                                   \
-      { "force",                                                                                   \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.is_replacing,                                                                         \
-        "Let the outputs replace files that are there already",                                    \
-        NULL },                                                                                    \
-      { "name", 0, 0, G_OPTION_ARG_STRING, &opt.name, "What the job and its result are called",    \
-        "NAME" },                                                                                  \
-      { "time-limit",                                                                              \
-        't',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.time_limit,                                                                           \
-        "How long the program may run, such as 30m",                                               \
-        "DURATION" },                                                                              \
-      { "memory",    'm',                                                                          \
-        0,           G_OPTION_ARG_STRING,                                                          \
-        &opt.memory, "Memory on each host, such as 2G; the slots' share when not given",           \
-        "SIZE" },                                                                                  \
-      { "max-price",                                                                               \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.max_price,                                                                            \
-        "Highest price taken, in credits per node and second",                                     \
-        "CREDITS" },                                                                               \
-      { "retries",                                                                                 \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_INT,                                                                          \
-        &opt.retries,                                                                              \
-        "Further attempts after one that a host or a link spoiled",                                \
-        "N" },                                                                                     \
-      { "put",     0,                                                                              \
-        0,         G_OPTION_ARG_STRING_ARRAY,                                                      \
-        &opt.puts, "Put an output into the table when the job is done (may be repeated)",          \
-        "KEY=FILE" },                                                                              \
-      { "restart-files",                                                                           \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.restart_files,                                                                        \
-        "What an attempt leaves to the next, such as “restart.*” (may be repeated)",               \
-        "PATTERN" },                                                                               \
-      { "env",                                                                                     \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.env,                                                                                  \
-        "Set a variable for the program; without VALUE, pass on yours (may be repeated)",          \
-        "NAME[=VALUE]" },                                                                          \
-      { "separate-folders",                                                                        \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.separate_folders,                                                                     \
-        "Give each host a /job of its own, instead of one for all",                                \
-        NULL },                                                                                    \
-      { "internet",                                                                                \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.internet,                                                                             \
-        "Only hosts that let jobs reach the internet; http_proxy is set there",                    \
-        NULL },                                                                                    \
-      { "reach",    0,                                                                             \
-        0,          G_OPTION_ARG_STRING,                                                           \
-        &opt.reach, "The same for a few names only, such as “example.org,*.example.net”",          \
-        "NAMES" },                                                                                 \
+#define JOB_ENTRIES                                                                                 \
+  { "ranks", 'n', 0, G_OPTION_ARG_STRING, &opt.ranks, "Number of processes; also -np and --ntasks", \
+    "N" },                                                                                          \
+      { "nodes", 'N', 0, G_OPTION_ARG_INT, &opt.nodes, "How many hosts", "N" },                     \
+      { "slots", 0, 0, G_OPTION_ARG_INT, &opt.slots, "Slots to lease on each host", "N" },          \
+      { "host",                                                                                     \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING_ARRAY,                                                                  \
+        &opt.hosts,                                                                                 \
+        "Run on these hosts; also -host and -H",                                                    \
+        "NAME[:SLOTS],…" },                                                                         \
+      { "hostfile",                                                                                 \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_FILENAME,                                                                      \
+        &opt.hostfile,                                                                              \
+        "Read the hosts from a file with lines of “NAME slots=N”",                                  \
+        "FILE" },                                                                                   \
+      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Not on these", "NAME,…" },      \
+      { "input",                                                                                    \
+        'i',                                                                                        \
+        0,                                                                                          \
+        G_OPTION_ARG_FILENAME_ARRAY,                                                                \
+        &opt.inputs,                                                                                \
+        "Put a file or folder beside the program on every host (may be repeated)",                  \
+        "FILE[=NAME]" },                                                                            \
+      { "output",                                                                                   \
+        'o',                                                                                        \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING_ARRAY,                                                                  \
+        &opt.outputs,                                                                               \
+        "What to bring home, such as “*.txt” (may be repeated; default: all)",                      \
+        "PATTERN" },                                                                                \
+      { "to",    0,                                                                                 \
+        0,       G_OPTION_ARG_FILENAME,                                                             \
+        &opt.to, "Where the outputs go (default: a folder of the node's results)",                  \
+        "DIR" },                                                                                    \
+      { "force",                                                                                    \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_NONE,                                                                          \
+        &opt.is_replacing,                                                                          \
+        "Let the outputs replace files that are there already",                                     \
+        NULL },                                                                                     \
+      { "name", 0, 0, G_OPTION_ARG_STRING, &opt.name, "What the job and its result are called",     \
+        "NAME" },                                                                                   \
+      { "time-limit",                                                                               \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING,                                                                        \
+        &opt.time_limit,                                                                            \
+        "Stop the program after this time, such as 30m or 2d (default: 1 hour)",                    \
+        "DURATION" },                                                                               \
+      { "time",                                                                                     \
+        't',                                                                                        \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING,                                                                        \
+        &opt.slurm_time,                                                                            \
+        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS",                       \
+        "TIME" },                                                                                   \
+      { "mem",                                                                                      \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING,                                                                        \
+        &opt.slurm_memory,                                                                          \
+        "Set the memory per host as in Slurm: megabytes, or a size with a unit",                    \
+        "SIZE" },                                                                                   \
+      { "memory",    'm',                                                                           \
+        0,           G_OPTION_ARG_STRING,                                                           \
+        &opt.memory, "Memory on each host, such as 2G; the slots' share when not given",            \
+        "SIZE" },                                                                                   \
+      { "max-price",                                                                                \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING,                                                                        \
+        &opt.max_price,                                                                             \
+        "Highest price taken, in credits per node and second",                                      \
+        "CREDITS" },                                                                                \
+      { "retries",                                                                                  \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_INT,                                                                           \
+        &opt.retries,                                                                               \
+        "Further attempts after one that a host or a link spoiled",                                 \
+        "N" },                                                                                      \
+      { "put",     0,                                                                               \
+        0,         G_OPTION_ARG_STRING_ARRAY,                                                       \
+        &opt.puts, "Put an output into the table when the job is done (may be repeated)",           \
+        "KEY=FILE" },                                                                               \
+      { "restart-files",                                                                            \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING_ARRAY,                                                                  \
+        &opt.restart_files,                                                                         \
+        "What an attempt leaves to the next, such as “restart.*” (may be repeated)",                \
+        "PATTERN" },                                                                                \
+      { "mca",                                                                                      \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING_ARRAY,                                                                  \
+        &opt.mca,                                                                                   \
+        "Set an Open MPI parameter in all ranks (may be repeated)",                                 \
+        INF_OPTION_PAIR },                                                                          \
+      { "env",                                                                                      \
+        'x',                                                                                        \
+        0,                                                                                          \
+        G_OPTION_ARG_STRING_ARRAY,                                                                  \
+        &opt.env,                                                                                   \
+        "Set a variable for the program; without VALUE, pass on yours (may be repeated)",           \
+        "NAME[=VALUE]" },                                                                           \
+      { "separate-folders",                                                                         \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_NONE,                                                                          \
+        &opt.separate_folders,                                                                      \
+        "Give each host a /job of its own, instead of one for all",                                 \
+        NULL },                                                                                     \
+      { "internet",                                                                                 \
+        0,                                                                                          \
+        0,                                                                                          \
+        G_OPTION_ARG_NONE,                                                                          \
+        &opt.internet,                                                                              \
+        "Only hosts that let jobs reach the internet; http_proxy is set there",                     \
+        NULL },                                                                                     \
+      { "reach",    0,                                                                              \
+        0,          G_OPTION_ARG_STRING,                                                            \
+        &opt.reach, "The same for a few names only, such as “example.org,*.example.net”",           \
+        "NAMES" },                                                                                  \
       INF_JSON_ENTRY
 
 static const GOptionEntry run_options[] = {
@@ -419,6 +552,7 @@ const InfCommand inf_commands_run[] = {
     "\n\nRank 0 reads standard input. The program's output goes to standard output, or with "
     "--json,\nwhich prints the finished job there, to standard error. Ctrl+C cancels the job.",
     .options = run_options,
+    .foreign_options = inf_cluster_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .is_strict = TRUE,
@@ -430,6 +564,7 @@ const InfCommand inf_commands_run[] = {
     .summary = "Queue a program and print the job's id",
     .details = PROGRAM_DETAILS "\n\nThe job waits for hosts when there are not enough.",
     .options = submit_options,
+    .foreign_options = inf_cluster_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .is_strict = TRUE,

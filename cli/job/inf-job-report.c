@@ -123,12 +123,23 @@ const InfColumn inf_job_cost_columns[] = {
   { NULL },
 };
 
+/* Returns: (transfer full): a sentence that states the time limit of @plan, from Jobs1.Plan */
+char *
+inf_job_report_time_limit (GVariant *plan)
+{
+  guint64 limit_us = 0;
+
+  g_variant_lookup (plan, "time-limit-us", "t", &limit_us);
+  g_autofree char *limit = inf_quantity_format_limit (limit_us);
+  return g_strdup_printf ("Time limit: %s.", limit);
+}
+
 /**
  * inf_job_report_plan:
  * @plan: what Jobs1.Plan answered
  *
- * Returns: (transfer full): one line: the hosts, the price per minute and the worst case, or why
- *   there is no plan
+ * Returns: (transfer full): one line: the hosts, the price per minute, the worst case and the
+ *   time limit, or why there is no plan
  */
 char *
 inf_job_report_plan (GVariant *plan)
@@ -153,8 +164,9 @@ inf_job_report_plan (GVariant *plan)
   while (g_variant_iter_loop (&iter, "(&sut)", &name, &slots, &price))
     g_string_append_printf (names, "%s%s (%u slot%s)", names->len ? ", " : "", name, slots,
                             slots == 1 ? "" : "s");
-  return g_strdup_printf ("Runs on %s: %s credits a minute, %s at most.", names->str, per_minute,
-                          worst_case);
+  g_autofree char *limit = inf_job_report_time_limit (plan);
+  return g_strdup_printf ("Runs on %s: %s credits a minute, %s at most. %s", names->str, per_minute,
+                          worst_case, limit);
 }
 
 static void

@@ -9,6 +9,7 @@ G_BEGIN_DECLS
 extern const InfColumn inf_job_columns[];
 extern const InfColumn inf_job_record_columns[];
 
+char *inf_job_report_time_limit (GVariant *plan);
 char *inf_job_report_plan (GVariant *plan);
 char *inf_job_report_end (GVariant *job);
 GVariant *inf_job_report_steps (GVariant *job);

@@ -1,6 +1,9 @@
 #include "cli/job/inf-job-request.h"
 
 #include "cli/inf-quantity.h"
+#include "cli/inf-terminal.h"
+#include "cli/job/inf-cluster-options.h"
+#include "cli/job/inf-host-list.h"
 #include "common/inf-error.h"
 #include "cli/inf-exit.h"
 
@@ -14,13 +17,24 @@
  * with one exception: a file given to a built-in task is staged, and the task gets its name on the
  * host. */
 
+#define MAX_TIME_LIMIT_DAYS 30
+
 /* Options of ours: after the name of a task that has no such option they can only be a mistake. */
-static const char *const misplaced_options[]
-    = { "--nodes",      "--slots",         "--to",        "--name",
-        "--time-limit", "--memory",        "--max-price", "--retries",
-        "--wait",       "--output",        "--internet",  "--reach",
-        "--env",        "--force",         "--ranks",     "--host",
-        "--exclude",    "--restart-files", "--put",       "--separate-folders" };
+static const char *const misplaced_options[] = { "--nodes",      "--slots",
+                                                 "--to",         "--name",
+                                                 "--time-limit", "--memory",
+                                                 "--max-price",  "--retries",
+                                                 "--wait",       "--output",
+                                                 "--internet",   "--reach",
+                                                 "--env",        "--force",
+                                                 "--ranks",      "--host",
+                                                 "--exclude",    "--restart-files",
+                                                 "--put",        "--separate-folders",
+                                                 "-n",           "-np",
+                                                 "-N",           "--ntasks",
+                                                 "-host",        "--hostfile",
+                                                 "--time",       "--mem",
+                                                 "--mca",        "-x" };
 
 typedef struct
 {
@@ -199,7 +213,7 @@ takes_bare_file (GVariant *task)
 static gboolean
 take_file (const char *option, const char *value, GPtrArray *args, Inputs *inputs, GError **error)
 {
-  const char *name = add_file (inputs, value, error);
+  const char *name = g_str_equal (value, "-") ? value : add_file (inputs, value, error);
 
   if (name)
     g_ptr_array_add (args, option ? g_strconcat (option, "=", name, NULL) : g_strdup (name));
@@ -220,7 +234,8 @@ take_task_arguments (const char *program, GVariant *task, char **arguments, GPtr
       const char *word = *arguments;
       const char *value = *word == '-' ? strchr (word, '=') : NULL;
       g_autofree char *option = value ? g_strndup (word, (gsize)(value - word)) : g_strdup (word);
-      gboolean is_option = *word == '-' && before != OPTION_VALUE && before != OPTION_FILE;
+      gboolean is_option
+          = *word == '-' && word[1] && before != OPTION_VALUE && before != OPTION_FILE;
       OptionKind kind = is_option ? find_option (task, option) : OPTION_ALONE;
       gboolean is_file = is_option ? value && kind == OPTION_FILE
                                    : before == OPTION_FILE || (before == OPTION_ALONE && takes_bare)
@@ -299,6 +314,62 @@ parse_ranks (const char *text, guint32 *ret_ranks, GError **error)
   return TRUE;
 }
 
+static gboolean
+refuse_both (const char *option, const char *other, GError **error)
+{
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "use either %s or %s", option, other);
+  return FALSE;
+}
+
+/* A bare number is seconds, as for timeout(1). Slurm's users expect minutes, so they are told. */
+static gboolean
+parse_time_limit (const char *text, guint64 *ret_seconds, GError **error)
+{
+  if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXUINT64, ret_seconds, NULL))
+    return inf_quantity_parse_duration (text, ret_seconds, error);
+  inf_terminal_message ("--time-limit %s means seconds; write %ss, or %sm for minutes.", text, text,
+                        text);
+  return TRUE;
+}
+
+static gboolean
+put_time_limit (GVariantDict *spec, const InfJobOptions *options, GError **error)
+{
+  guint64 seconds;
+
+  if (!options->time_limit && !options->slurm_time)
+    return TRUE;
+  if (options->time_limit && options->slurm_time)
+    return refuse_both ("--time-limit", "--time", error);
+  if (!(options->time_limit ? parse_time_limit (options->time_limit, &seconds, error)
+                            : inf_cluster_parse_time (options->slurm_time, &seconds, error)))
+    return FALSE;
+  if (seconds == 0 || seconds > MAX_TIME_LIMIT_DAYS * 86400)
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "the time limit must be between 1 second and %d days", MAX_TIME_LIMIT_DAYS);
+      return FALSE;
+    }
+  g_variant_dict_insert (spec, "time-limit-us", "t", seconds * G_USEC_PER_SEC);
+  return TRUE;
+}
+
+static gboolean
+put_memory (GVariantDict *spec, const InfJobOptions *options, GError **error)
+{
+  guint64 size_bytes;
+
+  if (!options->memory && !options->slurm_memory)
+    return TRUE;
+  if (options->memory && options->slurm_memory)
+    return refuse_both ("--memory", "--mem", error);
+  if (!(options->memory ? inf_quantity_parse_size (options->memory, &size_bytes, error)
+                        : inf_cluster_parse_memory (options->slurm_memory, &size_bytes, error)))
+    return FALSE;
+  g_variant_dict_insert (spec, "memory-bytes", "t", size_bytes);
+  return TRUE;
+}
+
 /* Options that are left out leave their key out: what holds then is for infinityd to say. */
 static gboolean
 put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
@@ -318,20 +389,8 @@ put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
     return FALSE;
   if (options->retries != -1 && !put_count (spec, "retries", "--retries", options->retries, error))
     return FALSE;
-  if (options->time_limit)
-    {
-      if (!inf_quantity_parse_duration (options->time_limit, &number, error))
-        return FALSE;
-      if (!g_uint64_checked_mul (&number, number, G_USEC_PER_SEC))
-        number = G_MAXUINT64;
-      g_variant_dict_insert (spec, "time-limit-us", "t", number);
-    }
-  if (options->memory)
-    {
-      if (!inf_quantity_parse_size (options->memory, &number, error))
-        return FALSE;
-      g_variant_dict_insert (spec, "memory-bytes", "t", number);
-    }
+  if (!put_time_limit (spec, options, error) || !put_memory (spec, options, error))
+    return FALSE;
   if (options->max_price)
     {
       if (!inf_quantity_parse_credits (options->max_price, &number, error))
@@ -377,7 +436,7 @@ check_destination (const char *directory, GError **error)
 
 /* A name alone stands for what the variable is here. */
 static gboolean
-put_env (GVariantDict *spec, char **wanted, GError **error)
+put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
 {
   g_autoptr (GPtrArray) env = g_ptr_array_new_with_free_func (g_free);
 
@@ -387,8 +446,10 @@ put_env (GVariantDict *spec, char **wanted, GError **error)
 
       if (!value && !strchr (*wanted, '='))
         {
-          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                       "%s is not set here; write “--env %s=VALUE”", *wanted, *wanted);
+          g_set_error (
+              error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+              "%s is not set here; write “--env %s=VALUE”, or use --exclude to avoid a host",
+              *wanted, *wanted);
           return FALSE;
         }
       if (value && !g_utf8_validate (value, -1, NULL))
@@ -399,20 +460,66 @@ put_env (GVariantDict *spec, char **wanted, GError **error)
         }
       g_ptr_array_add (env, value ? g_strconcat (*wanted, "=", value, NULL) : g_strdup (*wanted));
     }
+  for (; mca && *mca; mca++)
+    {
+      char *variable = inf_cluster_parse_mca (*mca, error);
+
+      if (!variable)
+        return FALSE;
+      g_ptr_array_add (env, variable);
+    }
   g_ptr_array_add (env, NULL);
   if (env->len > 1)
     g_variant_dict_insert (spec, "env", "^as", env->pdata);
   return TRUE;
 }
 
-static void
-put_names (GVariantDict *spec, const char *key, char **lists)
+/* Returns: (transfer full): the items of @lists, each of which has commas between its own */
+static char **
+split_lists (char **lists)
 {
-  if (!lists)
-    return;
   g_autofree char *joined = g_strjoinv (",", lists);
-  g_auto (GStrv) names = g_strsplit (joined, ",", -1);
-  g_variant_dict_insert (spec, key, "^as", names);
+
+  return g_strsplit (joined, ",", -1);
+}
+
+/* Returns: the ranks of all programs of @spec; 0: one in each slot */
+static guint
+count_ranks (GVariantDict *spec)
+{
+  g_autoptr (GVariantIter) commands = NULL;
+  guint32 ranks = 0, further;
+
+  g_variant_dict_lookup (spec, "ranks", "u", &ranks);
+  g_variant_dict_lookup (spec, "commands", "a(usas)", &commands);
+  while (commands && g_variant_iter_next (commands, "(usas)", &further, NULL, NULL))
+    ranks += further;
+  return ranks;
+}
+
+static gboolean
+put_hosts (GVariantDict *spec, const InfJobOptions *options, GError **error)
+{
+  g_auto (GStrv) entries = NULL, hosts = NULL, excluded = NULL;
+
+  if (options->excluded)
+    {
+      excluded = split_lists (options->excluded);
+      g_variant_dict_insert (spec, "exclude", "^as", excluded);
+    }
+  if (!options->hosts && !options->hostfile)
+    return TRUE;
+  if (options->hosts && options->hostfile)
+    return refuse_both ("--host", "--hostfile", error);
+  entries = options->hosts ? split_lists (options->hosts)
+                           : inf_host_list_read_file (options->hostfile, error);
+  if (entries && !entries[0])
+    g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--host lists no hosts");
+  else if (entries)
+    hosts = inf_host_list_resolve (entries, (guint)options->nodes, count_ranks (spec), error);
+  if (hosts)
+    g_variant_dict_insert (spec, "hosts", "^as", hosts);
+  return hosts != NULL;
 }
 
 static gboolean
@@ -424,8 +531,8 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
     g_variant_dict_insert (spec, "put", "^as", options->puts);
   if (options->restart_files)
     g_variant_dict_insert (spec, "restart-files", "^as", options->restart_files);
-  put_names (spec, "hosts", options->hosts);
-  put_names (spec, "exclude", options->excluded);
+  if (!put_hosts (spec, options, error))
+    return FALSE;
   if (options->internet && options->reach)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
@@ -480,7 +587,7 @@ static gboolean
 put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
               GError **error)
 {
-  static const char *const rank_options[] = { "-n", "-np", "--ranks", NULL };
+  static const char *const rank_options[] = { "-n", "-np", "--np", "--ranks", NULL };
   g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
 
   while (*words)
@@ -548,7 +655,7 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
     return NULL;
   g_variant_dict_insert (&spec, "program", "s", program);
   g_variant_dict_insert_value (&spec, "args", args);
-  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, error)
+  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, options->mca, error)
       || (*rest && !put_commands (&spec, program, task, rest, &inputs, error)))
     return NULL;
   put_inputs (&spec, &inputs);

@@ -15,11 +15,15 @@ G_BEGIN_DECLS
  * @restart_files: (nullable) (array zero-terminated=1): `--restart-files`, patterns
  * @puts: (nullable) (array zero-terminated=1): `--put`, `KEY=OUTPUT`
  * @hosts: (nullable) (array zero-terminated=1): `--host`, each with commas between names
- * @excluded: (nullable) (array zero-terminated=1): `--exclude`, the same
+ * @hostfile: (nullable): `--hostfile`
+ * @excluded: (nullable) (array zero-terminated=1): `--exclude`, like @hosts
  * @to: (nullable): `--to`, as written
  * @is_replacing: `--force`
  * @name: (nullable): `--name`
  * @time_limit: (nullable): `--time-limit`, as written
+ * @slurm_time: (nullable): `--time`, as written
+ * @slurm_memory: (nullable): `--mem`, as written
+ * @mca: (nullable) (array zero-terminated=1): `--mca`, NAME=VALUE
  * @memory: (nullable): `--memory`, as written
  * @max_price: (nullable): `--max-price`, as written
  * @env: (nullable) (array zero-terminated=1): `--env`, as written
@@ -42,11 +46,15 @@ typedef struct
   char **restart_files;
   char **puts;
   char **hosts;
+  char *hostfile;
   char **excluded;
   char *to;
   gboolean is_replacing;
   char *name;
   char *time_limit;
+  char *slurm_time;
+  char *slurm_memory;
+  char **mca;
   char *memory;
   char *max_price;
   char **env;

@@ -4,6 +4,7 @@
 #include <glib-unix.h>
 #include <limits.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
  * typed input is read here and passed on through a pipe. */
 
 #define LOOK_AGAIN_S 1
+#define FIRST_BYTE_TIMEOUT_MS 250
 
 struct _InfRunInput
 {
@@ -150,4 +152,45 @@ gboolean
 inf_run_input_is_typed (const InfRunInput *input)
 {
   return input->is_typed;
+}
+
+/* Whether the parent has the same standard input, like the shell of a "while read" loop. */
+static gboolean
+is_inherited (void)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/%d/fd/0", (int)getppid ());
+  struct stat own, parents;
+
+  return fstat (STDIN_FILENO, &own) == 0 && stat (path, &parents) == 0
+         && own.st_dev == parents.st_dev && own.st_ino == parents.st_ino;
+}
+
+/**
+ * inf_run_input_probe:
+ *
+ * Finds out whether standard input has data, without consuming any. May wait a quarter of a second
+ * for a pipe.
+ */
+InfRunInputState
+inf_run_input_probe (void)
+{
+  struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+  int size_bytes = 0;
+
+  if (is_nothing () || isatty (STDIN_FILENO))
+    return INF_RUN_INPUT_NONE;
+  /* dash redirects in the parent too, but a loop has read from its file already. */
+  gboolean is_own = lseek (STDIN_FILENO, 0, SEEK_CUR) == 0 || !is_inherited ();
+  if (poll (&input, 1, is_own ? FIRST_BYTE_TIMEOUT_MS : 0) == 0)
+    return is_own ? INF_RUN_INPUT_POSSIBLE : INF_RUN_INPUT_NONE;
+  if (ioctl (STDIN_FILENO, FIONREAD, &size_bytes) != 0 || size_bytes == 0)
+    return INF_RUN_INPUT_NONE;
+  return is_own ? INF_RUN_INPUT_GIVEN : INF_RUN_INPUT_POSSIBLE;
+}
+
+/* Returns: whether standard input is a file, a pipe or a socket */
+gboolean
+inf_run_input_is_redirected (void)
+{
+  return !is_nothing () && !isatty (STDIN_FILENO);
 }

@@ -11,6 +11,23 @@ G_BEGIN_DECLS
  */
 typedef struct _InfRunInput InfRunInput;
 
+/**
+ * InfRunInputState:
+ * @INF_RUN_INPUT_NONE: a terminal, or no data
+ * @INF_RUN_INPUT_POSSIBLE: data that may be meant for the calling script, or a pipe that is silent
+ * so far
+ * @INF_RUN_INPUT_GIVEN: data that was redirected to this very command
+ */
+typedef enum
+{
+  INF_RUN_INPUT_NONE,
+  INF_RUN_INPUT_POSSIBLE,
+  INF_RUN_INPUT_GIVEN,
+} InfRunInputState;
+
+InfRunInputState inf_run_input_probe (void);
+gboolean inf_run_input_is_redirected (void);
+
 InfRunInput *inf_run_input_new (void);
 void inf_run_input_free (InfRunInput *input);
 

@@ -257,6 +257,17 @@ make_chooser (InfClientSubmit *self, const char *title, GtkFileChooserAction act
 }
 
 static void
+add_file (InfClientSubmit *self, GFile *file)
+{
+  g_autofree char *path = g_file_get_path (file);
+
+  if (path && has_form (self))
+    inf_submit_form_place_file (self->form, path);
+  else
+    inf_client_model_say (self->model, _ ("Only files on this computer can be sent."));
+}
+
+static void
 on_inputs_chosen (InfClientSubmit *self, int response)
 {
   g_autoptr (GListModel) files = NULL;
@@ -264,7 +275,11 @@ on_inputs_chosen (InfClientSubmit *self, int response)
   if (response == GTK_RESPONSE_ACCEPT)
     files = gtk_file_chooser_get_files (GTK_FILE_CHOOSER (self->chooser));
   g_clear_object (&self->chooser);
-  inf_submit_form_add_inputs (self->form, files);
+  for (guint i = 0; files && i < g_list_model_get_n_items (files); i++)
+    {
+      g_autoptr (GFile) file = g_list_model_get_item (files, i);
+      add_file (self, file);
+    }
 }
 
 static void
@@ -475,17 +490,10 @@ inf_client_submit_take_file (InfClientSubmit *self, GFile *file)
 {
   g_autofree char *path = g_file_get_path (file);
 
-  if (!path || !has_form (self))
-    {
-      inf_client_model_say (self->model, _ ("Only files on this computer can be sent."));
-      return;
-    }
-  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX))
-    {
-      inf_client_submit_open_job_file (self, file);
-      return;
-    }
-  inf_submit_form_place_file (self->form, path);
+  if (path && has_form (self) && g_str_has_suffix (path, INF_JOB_FILE_SUFFIX))
+    inf_client_submit_open_job_file (self, file);
+  else
+    add_file (self, file);
 }
 
 typedef struct

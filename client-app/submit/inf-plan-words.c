@@ -85,6 +85,19 @@ warn_of_separate_folders (InfPlanWords *words)
 }
 
 static void
+append_time_limit (InfPlanWords *words, GVariant *plan)
+{
+  guint64 limit_us;
+
+  if (!g_variant_lookup (plan, "time-limit-us", "t", &limit_us))
+    return;
+  g_autofree char *cost = words->cost;
+  g_autofree char *limit = inf_phrase_duration ((gint64)MIN (limit_us, G_MAXINT64));
+  /* Translators: what a job costs, and a duration */
+  words->cost = g_strdup_printf (_ ("%s · time limit %s"), cost, limit);
+}
+
+static void
 take_price (InfPlanWords *words, guint64 ucredits)
 {
   g_autofree char *price = inf_phrase_price (ucredits);
@@ -199,6 +212,7 @@ inf_plan_words_describe (InfPlanWords *words, GVariant *plan, gint64 balance_ucr
       words->can_run = TRUE;
       words->title = describe_hosts (hosts);
       describe_cost (words, per_minute, worst_case, balance_ucredits);
+      append_time_limit (words, plan);
     }
   else
     describe_impossible (words, reason, cause, waits);

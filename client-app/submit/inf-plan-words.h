@@ -9,7 +9,8 @@ G_BEGIN_DECLS
  * @is_possible: whether it would run now
  * @can_run: whether it can be submitted: also where it waits until it is possible
  * @title: which hosts, or that there are not enough
- * @cost: what a minute and all of it costs, and what is left then; "" where it can't run
+ * @cost: what a minute and all of it costs, what is left then, and the time limit; "" where it
+ * can't run
  * @warning: what to think of before, "" for nothing
  * @reason: why it can't run, "" when it can
  * @remedy: what would help, on a button; "" where the form can't help

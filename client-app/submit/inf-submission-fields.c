@@ -131,9 +131,14 @@ inf_submission_place_file (const InfSubmission *self, const InfTaskInfo *task,
   for (guint i = 0; task && i < task->parameters->len; i++)
     {
       const InfTaskParameter *parameter = task->parameters->pdata[i];
-      if (parameter->type == INF_TASK_FILE && !*inf_submission_get_value (self, parameter)
-          && !inf_submission_is_unused (self, task, parameter))
-        return g_strconcat (PARAMETER, parameter->name, NULL);
+
+      if (parameter->type != INF_TASK_FILE)
+        continue;
+      /* Only the first file is the task's input; later ones have special meanings. */
+      if (*inf_submission_get_value (self, parameter)
+          || inf_submission_is_unused (self, task, parameter))
+        return NULL;
+      return g_strconcat (PARAMETER, parameter->name, NULL);
     }
   return NULL;
 }

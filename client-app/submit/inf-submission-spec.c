@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-submission-private.h"
 
 #include "client-app/submit/inf-size-text.h"
+#include "common/inf-host-slots.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -332,6 +333,26 @@ take_task_arguments (InfSubmission *self, const InfTaskInfo *task, char **args)
   self->arguments = inf_submission_join ((char **)left->pdata);
 }
 
+/* A job file may list a task's input without an argument for it. The form must not send its default
+ * for generated input then. */
+static void
+place_unnamed_input (InfSubmission *self, const InfTaskInfo *task)
+{
+  g_autofree char *field = inf_submission_place_file (self, task, FALSE);
+
+  if (!field || self->inputs->len != 1 || *self->arguments)
+    return;
+  for (guint i = 0; i < task->parameters->len; i++)
+    {
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      if (g_hash_table_contains (self->values, parameter->name)
+          && g_str_equal (parameter->excludes, strchr (field, ':') + 1))
+        return;
+    }
+  inf_submission_set_field (self, field, ((InfSubmissionInput *)self->inputs->pdata[0])->path);
+  g_ptr_array_set_size (self->inputs, 0);
+}
+
 static void
 take_inputs (InfSubmission *self, GVariant *spec)
 {
@@ -348,11 +369,14 @@ take_inputs (InfSubmission *self, GVariant *spec)
 static void
 take_numbers (InfSubmission *self, GVariant *spec)
 {
+  g_autofree const char **hosts = NULL;
   guint64 time_limit_us = 0;
   guint64 memory_bytes = 0;
   guint64 price_ucredits = 0;
 
   g_variant_lookup (spec, "ranks", "u", &self->ranks);
+  if (self->ranks == 0 && g_variant_lookup (spec, "hosts", "^a&s", &hosts))
+    self->ranks = inf_host_slots_count (hosts);
   guint least = self->ranks > 0 ? 0 : 1;
   self->nodes = self->slots = least;
   g_variant_lookup (spec, "nodes", "u", &self->nodes);
@@ -456,10 +480,13 @@ inf_submission_from_spec (GVariant *spec, GPtrArray *tasks)
   take_commands (self, spec);
   take_words (spec, "env", &self->environment);
   if (!g_variant_lookup (spec, "args", "^as", &args))
-    return self;
+    args = g_new0 (char *, 1);
   task = inf_submission_find_task (self, tasks);
   if (task)
-    take_task_arguments (self, task, args);
+    {
+      take_task_arguments (self, task, args);
+      place_unnamed_input (self, task);
+    }
   else
     {
       g_free (self->arguments);

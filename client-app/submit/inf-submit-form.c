@@ -557,24 +557,6 @@ inf_submit_form_set_field (InfSubmitForm *self, const char *field, const char *t
 }
 
 /**
- * inf_submit_form_add_inputs:
- * @files: (nullable) (element-type GFile): those without a local path are skipped
- */
-void
-inf_submit_form_add_inputs (InfSubmitForm *self, GListModel *files)
-{
-  for (guint i = 0; files && i < g_list_model_get_n_items (files); i++)
-    {
-      g_autoptr (GFile) file = g_list_model_get_item (files, i);
-      g_autofree char *path = g_file_get_path (file);
-      if (path)
-        inf_submission_add_input (self->submission, path);
-    }
-  list_inputs (self);
-  self->edited (self->user_data);
-}
-
-/**
  * inf_submit_form_place_file:
  * @path: becomes the program or a file that is still missing, else one more input
  */

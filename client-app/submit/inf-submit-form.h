@@ -31,7 +31,6 @@ void inf_submit_form_set_tasks (InfSubmitForm *self, GVariant *tasks);
 void inf_submit_form_set_peers (InfSubmitForm *self, GVariant *peers);
 void inf_submit_form_show (InfSubmitForm *self, GVariant *spec);
 void inf_submit_form_set_field (InfSubmitForm *self, const char *field, const char *text);
-void inf_submit_form_add_inputs (InfSubmitForm *self, GListModel *files);
 void inf_submit_form_place_file (InfSubmitForm *self, const char *path);
 GVariant *inf_submit_form_check (InfSubmitForm *self, const char **ret_title, char **ret_reason);
 

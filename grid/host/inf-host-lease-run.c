@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/mpi/inf-daemon-command.h"
+#include "grid/mpi/inf-launcher-stub.h"
 #include "grid/mpi/inf-lone-command.h"
 
 #include <fcntl.h>
@@ -180,6 +181,7 @@ make_sandbox (InfHostLease *self)
   /* ranks need infinity-tee, which comes with the log, in any case */
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
                           log ? log : "/dev/null");
+  inf_launcher_stub_install (config, self->open_mpi_version);
   inf_sandbox_config_set_limits (config, &limits);
   return inf_host_lease_make_sandbox (self, config);
 }

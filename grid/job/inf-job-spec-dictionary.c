@@ -1,5 +1,7 @@
 #include "common/inf-error.h"
+#include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
+#include "common/inf-task-arguments.h"
 #include "grid/job/inf-executable.h"
 #include "grid/job/inf-job-spec.h"
 
@@ -23,7 +25,8 @@
  *   ranks              u       of "program"; otherwise one in each slot
  *   commands           a(usas) further programs: (ranks, program, args)
  *   nodes, slots       u       otherwise 1, or what "ranks" and "hosts" need
- *   hosts, exclude     as      names of hosts
+ *   hosts              as      names of hosts; or NAME:SLOTS for all of them, without "slots"
+ *   exclude            as      names of hosts
  *   restart-files      as      patterns; otherwise a task's own
  *   put                as      KEY=OUTPUT
  *   memory-bytes       t
@@ -242,6 +245,9 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
 static void
 read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
 {
+  if (spec->ranks == 0 && spec->commands->len == 0)
+    spec->ranks = inf_host_slots_count ((const char *const *)spec->hosts);
+
   guint ranks = spec->ranks > 0 ? inf_job_spec_count_ranks (spec) : 0;
   guint n_named = g_strv_length (spec->hosts);
 
@@ -255,13 +261,72 @@ read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
     spec->nodes = (ranks - 1) / spec->slots + 1;
 }
 
+/* Whether an argument is @name or a path below it: alone, after "--option=" or after "-o". */
+static gboolean
+has_argument_for (char **args, const char *name)
+{
+  for (; *args; args++)
+    {
+      const char *value = *args;
+
+      if (g_str_has_prefix (value, "--") && strchr (value, '='))
+        value = strchr (value, '=') + 1;
+      else if (value[0] == '-' && value[1])
+        value += 2;
+      if (*value
+          && inf_job_pattern_matches (name, value + (g_str_has_prefix (value, "./") ? 2 : 0)))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+is_input_used (const InfJobSpec *spec, const InfJobInput *input)
+{
+  for (guint i = 0; i < spec->commands->len; i++)
+    if (has_argument_for (((InfJobCommand *)spec->commands->pdata[i])->args, input->name))
+      return TRUE;
+  return has_argument_for (spec->args, input->name)
+         || inf_job_spec_is_restart_file (spec, input->name);
+}
+
+/* A task reads only the files that its arguments name. It would skip any other input, and report a
+ * result that has nothing to do with it. */
+static gboolean
+connect_task_inputs (InfJobSpec *spec, const InfTaskCatalogue *tasks, GError **error)
+{
+  g_autoptr (GVariant) task = inf_task_catalogue_describe_task (tasks, spec->program);
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      InfTaskSource source = inf_task_arguments_find_source (task, spec->args);
+      gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
+
+      /* The argument can be any file of a folder that becomes /job. */
+      if (is_top ? source == INF_TASK_SOURCE_FILE : is_input_used (spec, input))
+        continue;
+      if (is_top || source != INF_TASK_SOURCE_MISSING)
+        {
+          g_set_error (
+              error, INF_ERROR, INF_ERROR_INVALID,
+              "%s would not read the input “%s”; remove it, or make it the task's input file",
+              spec->program, input->name);
+          return FALSE;
+        }
+      g_auto (GStrv) old_args = spec->args;
+      spec->args = inf_task_arguments_add_input (task, old_args, input->name);
+    }
+  return TRUE;
+}
+
 /**
  * inf_job_spec_from_dictionary:
  * @dictionary: of type "a{sv}", from anyone; the keys are listed at the top of
  *   inf-job-spec-dictionary.c
  * @tasks: (nullable): the tasks that there are
- * @error: #INF_ERROR_INVALID for a key that is unknown or of the wrong type, and as
- *   inf_job_spec_validate()
+ * @error: #INF_ERROR_INVALID for a key that is unknown or of the wrong type, for an input that a
+ * task would not read, and as inf_job_spec_validate()
  *
  * Returns: (transfer full) (nullable): a valid spec
  */
@@ -309,7 +374,8 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
   if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->restart_files[0])
     spec->retries = RETRIES_WITH_RESTART_FILES;
   g_variant_lookup (dictionary, "wait-for-hosts", "b", &spec->wait_for_hosts);
-  if (!read_internet (spec, dictionary, tasks, error) || !inf_job_spec_validate (spec, error))
+  if (!read_internet (spec, dictionary, tasks, error) || !inf_job_spec_validate (spec, error)
+      || (kind == INF_PROGRAM_BUILTIN && !connect_task_inputs (spec, tasks, error)))
     return NULL;
   return g_steal_pointer (&spec);
 }

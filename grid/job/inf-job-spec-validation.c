@@ -2,6 +2,7 @@
 
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
+#include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
 #include "grid/job/inf-job-name.h"
 
@@ -11,6 +12,8 @@
 
 #define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
+/* Less is not enough to start the sandbox, and usually a number of megabytes without its unit. */
+#define MIN_MEMORY_BYTES (1 << 20)
 
 static gboolean
 validate_program (InfProgramKind kind, const char *program, GError **error)
@@ -269,6 +272,52 @@ validate_names (char **names, GError **error)
   return TRUE;
 }
 
+/* A list of NAME:SLOTS determines the hosts and their slots completely. */
+static gboolean
+validate_host_slots (const InfJobSpec *spec, GError **error)
+{
+  guint n_slots = inf_host_slots_count ((const char *const *)spec->hosts);
+
+  if (n_slots == 0)
+    return TRUE;
+  for (char **entry = spec->hosts; *entry; entry++)
+    {
+      guint slots;
+      g_autofree char *name = inf_host_slots_parse (*entry, &slots);
+
+      if (slots == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
+          || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "invalid host “%s”: list each host once, with 1 to %d slots", *entry,
+                       INF_JOB_SPEC_MAX_SLOTS);
+          return FALSE;
+        }
+    }
+  if (spec->slots > 0 || spec->nodes != g_strv_length (spec->hosts))
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_INVALID,
+        "a host list with slot counts conflicts with the number of nodes or slots");
+  else if (inf_job_spec_count_ranks (spec) > n_slots)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "%u ranks don't fit into the %u slots of the host list",
+                 inf_job_spec_count_ranks (spec), n_slots);
+  else
+    return TRUE;
+  return FALSE;
+}
+
+static gboolean
+validate_memory (guint64 size_bytes, GError **error)
+{
+  if (size_bytes == 0 || size_bytes >= MIN_MEMORY_BYTES)
+    return validate_number ("the memory in bytes", size_bytes, 0, G_MAXINT64, error);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "%" G_GUINT64_FORMAT " bytes of memory are too few for any job; check the unit",
+               size_bytes);
+  return FALSE;
+}
+
 /**
  * inf_job_spec_validate:
  * @spec: a spec, from anyone
@@ -313,7 +362,7 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
          && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
          && validate_number ("the time limit in microseconds", spec->time_limit_us,
                              G_USEC_PER_SEC / 10, INF_JOB_SPEC_MAX_TIME_US, error)
-         && validate_number ("the memory in bytes", spec->memory_bytes, 0, G_MAXINT64, error)
+         && validate_host_slots (spec, error) && validate_memory (spec->memory_bytes, error)
          && validate_number ("the maximum price", spec->max_price_ucredits, 0, G_MAXINT64, error)
          && validate_number ("the number of retries", spec->retries, 0, INF_JOB_SPEC_MAX_RETRIES,
                              error);

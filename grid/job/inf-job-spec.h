@@ -100,7 +100,8 @@ typedef struct
  * @commands: (element-type InfJobCommand): further programs, whose ranks follow; only with @ranks
  * @nodes: how many hosts; 0, only without @slots: as few as have room for the ranks
  * @slots: slots per host; 0, only with @ranks: one for each rank that the host gets
- * @hosts: (array zero-terminated=1): names of the only hosts to be used, in order; empty: any
+ * @hosts: (array zero-terminated=1): names of the only hosts to be used, in order; empty: any.
+ *   Or NAME:SLOTS for each of @nodes hosts, without @slots
  * @excluded: (array zero-terminated=1): names of hosts not to be used
  * @puts: (array zero-terminated=1): KEY=OUTPUT: what goes into the table when the job is done
  * @restart_files: (array zero-terminated=1): patterns as @outputs, of what an attempt leaves to the

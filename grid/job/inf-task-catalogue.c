@@ -118,6 +118,13 @@ inf_task_catalogue_uses_internet (const InfTaskCatalogue *catalogue, const char 
   return form && inf_task_form_uses_internet (form);
 }
 
+/* Returns: (transfer full): as inf_task_form_describe(), in English; the task must exist */
+GVariant *
+inf_task_catalogue_describe_task (const InfTaskCatalogue *catalogue, const char *name)
+{
+  return g_variant_ref_sink (inf_task_form_describe (find_form (catalogue, name), ""));
+}
+
 /**
  * inf_task_catalogue_dup_names:
  * @catalogue: a catalogue

@@ -13,6 +13,7 @@ gboolean inf_task_catalogue_has (const InfTaskCatalogue *catalogue, const char *
 const char *inf_task_catalogue_get_restart_files (const InfTaskCatalogue *catalogue,
                                                   const char *name);
 gboolean inf_task_catalogue_uses_internet (const InfTaskCatalogue *catalogue, const char *name);
+GVariant *inf_task_catalogue_describe_task (const InfTaskCatalogue *catalogue, const char *name);
 char *inf_task_catalogue_dup_names (const InfTaskCatalogue *catalogue);
 GVariant *inf_task_catalogue_describe (const InfTaskCatalogue *catalogue, const char *language);
 

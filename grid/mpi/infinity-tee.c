@@ -13,6 +13,8 @@
  * infinity-tee --alone LOG NAME=VALUE… /PROGRAM ARGUMENT…: where there is no such daemon, this is
  * PROGRAM's parent, and ends with its status as a shell would. */
 
+#include "grid/mpi/inf-launcher-marker.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -308,6 +310,17 @@ on_grace (int number)
   is_in_grace = 1;
 }
 
+/* Returns: the exit status of a rank whose program returned @status */
+static int
+check_launcher_calls (int status)
+{
+  if (status != 0 || access (INF_LAUNCHER_MARKER_PATH, F_OK) != 0)
+    return status;
+  fprintf (stderr, "The program called mpirun, mpiexec or srun, which can't run inside a job. "
+                   "Pass the MPI program itself to infinity run.\n");
+  return INF_LAUNCHER_EXIT_STATUS;
+}
+
 static int
 run_rank (char **argv)
 {
@@ -321,13 +334,15 @@ run_rank (char **argv)
   if (pid <= 0)
     return become (argv);
   ignore_signals ();
-  closefrom (STDIN_FILENO);
+  close (STDIN_FILENO);
+  close (STDOUT_FILENO);
+  closefrom (STDERR_FILENO + 1);
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   while (is_in_grace)
     pause ();
   if (WIFEXITED (status))
-    return WEXITSTATUS (status);
+    return check_launcher_calls (WEXITSTATUS (status));
   signal (WTERMSIG (status), SIG_DFL);
   raise (WTERMSIG (status));
   return 128 + WTERMSIG (status);

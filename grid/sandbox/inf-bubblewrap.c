@@ -49,7 +49,9 @@ add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
 
   if (stat (from, &info) != 0)
     return;
-  int fd = S_ISREG (info.st_mode) ? open (from, O_RDONLY | O_CLOEXEC) : -1;
+  /* /usr is read-only by now, so a file there can only be covered. */
+  gboolean is_copied = S_ISREG (info.st_mode) && !g_str_has_prefix (to, "/usr/");
+  int fd = is_copied ? open (from, O_RDONLY | O_CLOEXEC) : -1;
   int high_fd = fd >= 0 ? fcntl (fd, F_DUPFD, FIRST_FILE_FD) : -1;
   if (fd >= 0)
     close (fd);
@@ -60,7 +62,7 @@ add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
     }
   g_autofree char *number = g_strdup_printf ("%d", high_fd);
   g_array_append_val (fds, high_fd);
-  add_words (argv, "--perms", "0644", "--file", number, to, NULL);
+  add_words (argv, "--perms", info.st_mode & S_IXOTH ? "0755" : "0644", "--file", number, to, NULL);
 }
 
 /* A merged /usr has /lib → usr/lib; an older system a directory of its own. */
@@ -195,7 +197,7 @@ static void
 add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
   add_words (argv, "--clearenv", NULL);
-  add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");
+  add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin:" INF_SANDBOX_BIN_DIR);
   /* Files in the home directory are then shared between hosts and are part of the result. */
   add_variable (argv, "HOME", INF_SANDBOX_JOB_DIR);
   add_variable (argv, "XDG_CACHE_HOME", "/tmp/.cache");

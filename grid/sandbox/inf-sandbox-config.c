@@ -272,7 +272,7 @@ inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
  * inf_sandbox_config_add_file:
  * @config: a configuration
  * @sandbox_path: where the job sees it, read-only; absolute. What this machine has there is hidden.
- * @text: what is in it
+ * @text: what is in it; a script that starts with "#!" is executable
  */
 void
 inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path, const char *text)

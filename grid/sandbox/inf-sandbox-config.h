@@ -15,6 +15,7 @@ G_BEGIN_DECLS
 #define INF_SANDBOX_PROXY_PORT 3128
 #define INF_SANDBOX_AGENT_DIR "/run/infinity/agent"
 #define INF_SANDBOX_AGENT_PATH "/run/infinity/infinity-agent"
+#define INF_SANDBOX_BIN_DIR "/infinity/bin" /* last in a job's PATH */
 #define INF_SANDBOX_TEE_PATH "/infinity/tee"
 #define INF_SANDBOX_LOG_PATH "/infinity/log"
 

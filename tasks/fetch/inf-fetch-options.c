@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-fetch-options.h"
 
+#include "tasks/inf-option-error.h"
 #include "tasks/inf-option-number.h"
 #include "tasks/inf-task-memory.h"
 
@@ -38,6 +39,10 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
   switch (option)
     {
     case 'i':
+      if (options->input)
+        return inf_task_error_set (error, INF_TASK_USAGE,
+                                   "%.256s: one input file is expected, not several; try --help",
+                                   optarg);
       options->input = optarg;
       return true;
     case 'I':
@@ -98,14 +103,11 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, In
                                 .max_size_bytes = 1 << 30 };
   optind = 0;
   opterr = 0;
-  while ((option = getopt_long (argc, argv, ":i:Ibr:c:t:R:hV", long_options, NULL)) != -1)
-    {
-      if (option == '?' || option == ':')
-        return inf_task_error_set (error, INF_TASK_USAGE, "%.256s %s; try --help", argv[optind - 1],
-                                   option == ':' ? "needs a value" : "is not an option");
-      if (!take_option (option, options, error))
-        return false;
-    }
+  while ((option
+          = getopt_long (argc, argv, ":i:Ibr:c:t:R:" INF_OPTION_HELP_LETTERS, long_options, NULL))
+         != -1)
+    if (!inf_option_check (option, argv, error) || !take_option (option, options, error))
+      return false;
   options->urls = argv + optind;
   options->n_urls = argc - optind;
   if (options->head && options->bodies)
@@ -132,7 +134,7 @@ inf_fetch_options_print_help (void)
       "\n"
       "Fetches URLs by HTTP on all ranks, and writes a line of JSON for each.\n"
       "\n"
-      "  -i, --input FILE       URLs, one a line; # begins a comment\n"
+      "  -i, --input FILE       URLs, one a line; # begins a comment; - is standard input\n"
       "  -I, --head             ask for headers only\n"
       "  -b, --bodies           keep what servers send, in fetch-RANK.warc.gz\n"
       "  -r, --resume FILE      an earlier fetch.jsonl or fetch-RANK.jsonl: takes over its lines,\n"

@@ -12,6 +12,9 @@
 
 /* One digit too many, and a sign: the parser then has what it needs to refuse the integer. */
 #define LONGEST_BYTES (INF_INTEGER_MAX_DIGITS + 2)
+/* Spreadsheets and Windows editors start UTF-8 files with it. */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define BYTE_ORDER_MARK_BYTES (sizeof BYTE_ORDER_MARK - 1)
 
 /* Makes room for @capacity_bytes and what the parser may look at past them. */
 void
@@ -35,7 +38,7 @@ inf_block_clear (InfBlock *block)
 /**
  * inf_block_reader_open:
  * @reader: (out): a reader; inf_block_reader_close() releases it
- * @path: the file, which may be a pipe too; has to outlive @reader
+ * @path: the file, which may be a pipe too, or "-" for standard input; has to outlive @reader
  * @error: set to %INF_TASK_IO on failure
  *
  * The caller sets block_size_bytes before the first block.
@@ -45,7 +48,10 @@ inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *e
 {
   struct stat status;
 
-  *reader = (InfBlockReader){ .path = path, .fd = open (path, O_RDONLY | O_CLOEXEC) };
+  if (strcmp (path, "-") == 0)
+    *reader = (InfBlockReader){ .path = "standard input", .fd = dup (STDIN_FILENO) };
+  else
+    *reader = (InfBlockReader){ .path = path, .fd = open (path, O_RDONLY | O_CLOEXEC) };
   if (reader->fd < 0)
     return inf_task_error_set (error, INF_TASK_IO,
                                "can't open %.380s: %s; expected a text file of integers", path,
@@ -68,6 +74,8 @@ inf_block_reader_close (InfBlockReader *reader)
 static bool
 fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
 {
+  bool is_first = reader->n_read_bytes == 0;
+
   while (block->size_bytes < block->capacity_bytes && !reader->at_end)
     {
       ssize_t n = read (reader->fd, block->data + block->size_bytes,
@@ -83,6 +91,9 @@ fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
       block->size_bytes += (size_t)n;
       reader->n_read_bytes += (size_t)n;
     }
+  if (is_first && block->size_bytes >= BYTE_ORDER_MARK_BYTES
+      && memcmp (block->data, BYTE_ORDER_MARK, BYTE_ORDER_MARK_BYTES) == 0)
+    memset (block->data, ' ', BYTE_ORDER_MARK_BYTES);
   return true;
 }
 

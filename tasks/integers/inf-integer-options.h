@@ -7,11 +7,12 @@
 
 typedef struct
 {
-  const char *input; /* NULL: generate */
+  const char *input; /* "-": standard input; NULL: none was named */
   const char *output;
   const char *write_input; /* NULL: don't */
   uint64_t n_generated;
   uint64_t seed;
+  bool is_generated; /* an option asks for random integers */
   bool help;
   bool version;
 } InfIntegerOptions;

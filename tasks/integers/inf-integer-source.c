@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Rank 0 reads the file in blocks and deals them out to whoever is ready for one, itself included.
  * Each rank parses what it gets, and counts the lines in it, so that rank 0 needs not look at every
@@ -41,6 +42,12 @@ typedef struct
   InfTaskStatus bad_status;
   char problem[INF_TASK_MESSAGE_SIZE];
 } Share;
+
+static const char *
+get_input_name (const InfIntegerOptions *options)
+{
+  return strcmp (options->input, "-") == 0 ? "standard input" : options->input;
+}
 
 static void
 note_failure (Share *share, uint64_t number, InfTaskStatus status, const char *problem)
@@ -228,7 +235,7 @@ agree (const Share *share, InfTaskError *error)
   MPI_Allreduce (MPI_IN_PLACE, &rank, 1, MPI_INT, MPI_MAX, task->comm);
   if (share->bad_block == first && share->bad_status == INF_TASK_BAD_DATA)
     inf_task_error_set (error, INF_TASK_BAD_DATA, "%.256s, line %" PRIu64 ": %.200s",
-                        share->options->input, line + 1, share->problem);
+                        get_input_name (share->options), line + 1, share->problem);
   else if (share->bad_block == first)
     inf_task_error_set (error, share->bad_status, "%s", share->problem);
   MPI_Bcast (error, sizeof *error, MPI_BYTE, rank, task->comm);
@@ -340,7 +347,7 @@ inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,
   if (*ret_n_integers == 0 && options->input)
     return inf_task_error_set (error, INF_TASK_BAD_DATA,
                                "%.256s, line 1: expected at least one integer, found none",
-                               options->input);
+                               get_input_name (options));
   if (*ret_n_integers == 0)
     return inf_task_error_set (error, INF_TASK_BAD_DATA,
                                "--generate 0: expected at least one integer");

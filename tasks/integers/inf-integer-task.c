@@ -2,8 +2,29 @@
 
 #include "config.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+/* Collective. Waits for the first byte or the end of rank 0's standard input. */
+static bool
+has_standard_input (const InfTask *task)
+{
+  struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+  int size_bytes = 0;
+
+  if (task->rank == 0 && !isatty (STDIN_FILENO))
+    {
+      while (poll (&input, 1, -1) < 0 && errno == EINTR)
+        continue;
+      ioctl (STDIN_FILENO, FIONREAD, &size_bytes);
+    }
+  MPI_Bcast (&size_bytes, 1, MPI_INT, 0, task->comm);
+  return size_bytes != 0;
+}
 
 /**
  * inf_integer_task_main:
@@ -36,6 +57,9 @@ inf_integer_task_main (int argc, char **argv, const char *name, const char *what
       return INF_TASK_OK;
     }
   inf_task_start (&task, name, &argc, &argv);
+  if (error.status == INF_TASK_OK && !options.input && !options.is_generated
+      && has_standard_input (&task))
+    options.input = "-";
   if (error.status == INF_TASK_OK)
     run (&task, &options, &error);
   return inf_task_finish (&task, &error);
@@ -54,8 +78,9 @@ inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *option
   char text[INF_TASK_MESSAGE_SIZE];
 
   snprintf (text, sizeof text,
-            "%s %" PRIu64 " integer%s on %d rank%s in %.4f s: %" PRIu64 " digit%s in %.256s", verb,
-            n_integers, n_integers == 1 ? "" : "s", task->n_ranks, task->n_ranks == 1 ? "" : "s",
-            inf_task_elapsed_s (task), n_digits, n_digits == 1 ? "" : "s", options->output);
+            "%s %" PRIu64 " %sinteger%s on %d rank%s in %.4f s: %" PRIu64 " digit%s in %.256s",
+            verb, n_integers, options->input ? "" : "random ", n_integers == 1 ? "" : "s",
+            task->n_ranks, task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), n_digits,
+            n_digits == 1 ? "" : "s", options->output);
   inf_task_summarize (task, text);
 }

@@ -17,7 +17,7 @@ fake_infinityd = executable('fake-infinityd', 'fake-infinityd.c', dependencies: 
 cli_env = test_env
 cli_env.set('INFINITY_PROGRAM', infinity_exe.full_path())
 cli_env.set('INFINITY_FAKE_DAEMON', fake_infinityd.full_path())
-foreach name : ['cli-chat', 'cli-commands', 'cli-files', 'cli-identity', 'cli-listings', 'cli-run', 'cli-start']
+foreach name : ['cli-chat', 'cli-commands', 'cli-files', 'cli-identity', 'cli-listings', 'cli-options', 'cli-run', 'cli-start']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: cli_test_dep),
     suite: 'dbus', protocol: 'tap', env: cli_env, depends: [infinity_exe, fake_infinityd],

@@ -54,9 +54,9 @@ test_success (Fixture *fixture, gconstpointer data)
                      NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
-  g_assert_true (g_str_has_prefix (
-      run->err->str,
-      "Runs on oak (2 slots), elm (1 slot): 0.24 credits a minute, 14.4 at most.\n"));
+  g_assert_true (g_str_has_prefix (run->err->str,
+                                   "Runs on oak (2 slots), elm (1 slot): 0.24 credits a "
+                                   "minute, 14.4 at most. Time limit: 1 hour.\n"));
   inf_cli_assert_contains (run->err->str,
                            "Job sum-1 is done after 2.0 s; it cost 1.5 credits (oak 1, elm 0.5).\n"
                            "Its outputs are in /out/sum-1\n");
@@ -259,7 +259,8 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
 
   inf_fake_node_take (
       &fixture->fake->plan,
-      g_variant_new_parsed ("{'possible': <false>, 'reason': <'4 hosts wanted, 2 there'>}"));
+      g_variant_new_parsed ("{'possible': <false>, 'reason': <'4 hosts wanted, 2 there'>,"
+                            " 'time-limit-us': <@t 3600000000>}"));
   run = inf_cli_run (fixture->dir, "run", "hello", NULL);
   g_assert_cmpint (run->status, ==, 125);
   g_assert_cmpstr (run->err->str, ==, "infinity: 4 hosts wanted, 2 there\n");
@@ -268,7 +269,8 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = run_to_the_end;
   waiting = inf_cli_run (fixture->dir, "run", "--wait", "hello", NULL);
   g_assert_cmpint (waiting->status, ==, 0);
-  inf_cli_assert_contains (waiting->err->str, "Waits for hosts: 4 hosts wanted, 2 there\n");
+  inf_cli_assert_contains (waiting->err->str,
+                           "Waits for hosts: 4 hosts wanted, 2 there. Time limit: 1 hour.\n");
 }
 
 static void

@@ -95,10 +95,10 @@ static void
 test_parses_sizes (void)
 {
   const char *wrong[]
-      = { "", "G", "1.5G", "1X", "1GG", "-1", "18446744073709551616", "17179869184G" };
+      = { "", "2000", "G", "1.5G", "1X", "1GG", "-1", "18446744073709551616", "17179869184G" };
   guint64 size_bytes;
 
-  g_assert_true (inf_quantity_parse_size ("4096", &size_bytes, NULL));
+  g_assert_true (inf_quantity_parse_size ("4096B", &size_bytes, NULL));
   g_assert_cmpuint (size_bytes, ==, 4096);
   g_assert_true (inf_quantity_parse_size ("512M", &size_bytes, NULL));
   g_assert_cmpuint (size_bytes, ==, 512 * 1024 * 1024);
@@ -111,10 +111,10 @@ test_parses_sizes (void)
 static void
 test_parses_durations (void)
 {
-  const char *wrong[] = { "", "h", "1y", "1h-2m", "1.5h", "18446744073709551615d" };
+  const char *wrong[] = { "", "90", "1h30", "h", "1y", "1h-2m", "1.5h", "18446744073709551615d" };
   guint64 seconds;
 
-  g_assert_true (inf_quantity_parse_duration ("90", &seconds, NULL));
+  g_assert_true (inf_quantity_parse_duration ("90s", &seconds, NULL));
   g_assert_cmpuint (seconds, ==, 90);
   g_assert_true (inf_quantity_parse_duration ("1h30m", &seconds, NULL));
   g_assert_cmpuint (seconds, ==, 5400);

@@ -33,11 +33,11 @@ def write_job(folder):
     return path
 
 
-def read_sum(lab):
+def read_sum(lab, name):
     """What the result says, from where infinityd keeps it."""
     results = json.loads(lab.infinity_on("oak", "results", "--json"))
     results = results if isinstance(results, list) else results["results"]
-    mine = next(result for result in results if result["name"].startswith("my-sum"))
+    mine = next(result for result in results if result["name"].startswith(name))
     with open(os.path.join(mine["directory"], "sum.txt"), encoding="utf-8") as file:
         return int(file.read())
 
@@ -53,6 +53,18 @@ def found_grid(app, lab):
         lab.infinity_on(host, "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
 
 
+def add_a_million(app, folder):
+    path = os.path.join(folder, "million.txt")
+    with open(path, "w", encoding="utf-8-sig") as file:
+        file.writelines(f"{number}\n" for number in range(1, 1000001))
+    app.press("Add Files…")
+    app.type_location("Add Files", path)
+    app.press("Add")
+    app.wait_shows("million.txt")
+    app.wait_shows("time limit 1 h")
+    app.press("Run")
+
+
 def drive(infinity_client, infinity):
     """The test itself, on oak."""
     steps = Steps()
@@ -61,6 +73,10 @@ def drive(infinity_client, infinity):
         with App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
             with steps.step("registers, and founds a grid"):
                 found_grid(app, lab)
+            with steps.step("adds the integers of a file from Add Files"):
+                add_a_million(app, folder)
+                wait_for("a notification", lambda: notices.find("taskadd-1"))
+                assert read_sum(lab, "taskadd") == 500000500000
             with steps.step("is given a job file, and plans it"):
                 # a second one hands it on, and ends
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
@@ -71,7 +87,7 @@ def drive(infinity_client, infinity):
                 wait_for("a notification", lambda: notices.find("my-sum"))
                 assert "is done" in notices.shown[notices.find("my-sum")].summary
             with steps.step("has the right sum"):
-                assert read_sum(lab) == sum(NUMBERS)
+                assert read_sum(lab, "my-sum") == sum(NUMBERS)
             with steps.step("shows the result"):
                 app.select("Screens", "Results")
                 app.wait_shows("my-sum")

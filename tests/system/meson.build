@@ -39,6 +39,7 @@ system_tests = {
   'inf-cancel': [],
   'inf-chat': [],
   'inf-chat-faults': [],
+  'inf-cluster': [],
   'inf-containment': [],
   'inf-contract': [],
   'inf-crash': [],

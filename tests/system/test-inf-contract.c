@@ -109,11 +109,12 @@ test_signals_of_a_host (void)
 static void
 test_a_job_by_signals_alone (void)
 {
-  static const char *const lines[]
-      = { "plan possible\n",      "JobChanged leasing\n",      "JobChanged staging\n",
-          "JobChanged running\n", "JobChanged collecting\n",   "LogGrew\n",
-          "JobChanged done\n",    "log as long as said\n",     "result of taskadd\n",
-          "taskadd: added 1000 ", "output sum.txt verified\n", "history " };
+  static const char *const lines[] = { "plan possible\n",           "JobChanged leasing\n",
+                                       "JobChanged staging\n",      "JobChanged running\n",
+                                       "JobChanged collecting\n",   "LogGrew\n",
+                                       "JobChanged done\n",         "log as long as said\n",
+                                       "result of taskadd\n",       "taskadd: added 1000 random ",
+                                       "output sum.txt verified\n", "history " };
   const char *const words[] = { "job", "taskadd", "--generate", "1000", NULL };
   g_autoptr (Grid) grid = grid_start (2);
   App app = start_app (grid, "oak", words);

@@ -53,10 +53,11 @@ class TaskCase(unittest.TestCase):
                                 env=ENVIRONMENT, text=True, stdin=subprocess.DEVNULL,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
-    def run_task(self, n_ranks, program, *options):
+    def run_task(self, n_ranks, program, *options, text=None):
+        """`text` is its standard input."""
+        stdin = {"stdin": subprocess.DEVNULL} if text is None else {"input": text}
         return subprocess.run(command(n_ranks, program, *options), cwd=self.directory.name,
-                              env=QUICK_ENVIRONMENT, text=True, stdin=subprocess.DEVNULL,
-                              capture_output=True, timeout=60)
+                              env=QUICK_ENVIRONMENT, text=True, capture_output=True, timeout=60, **stdin)
 
     def succeed(self, n_ranks, program, *options):
         done = self.run_task(n_ranks, program, *options)

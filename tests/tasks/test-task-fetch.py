@@ -72,6 +72,10 @@ class Lines(FetchCase):
         ranks = collections.Counter(line["rank"] for line in lines.values())
         self.assertEqual(ranks, {0: 100, 1: 100, 2: 100})
 
+    def test_standard_input(self):
+        done = self.run_task(1, "taskfetch", "--input", "-", text=f"{self.server.url}/page/1\n")
+        self.assertIn("fetched 1 URL ", done.stdout)
+
     def test_arguments_and_what_is_there_twice(self):
         lines = self.fetch(2, f"{self.server.url}/a {self.server.url}/b", f"{self.server.url}/a")
         self.assertEqual(len(lines), 2)

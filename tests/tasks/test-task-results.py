@@ -62,6 +62,15 @@ class Results(TaskCase):
         integers = mixed_integers(2500)
         self.check(integers, as_text(integers), (1, 2, 3, 5))
 
+    def test_byte_order_mark(self):
+        self.check([7, 6], "\ufeff7\r\n6\r\n", (2,))
+
+    def test_standard_input(self):
+        for options in ([], ["-"]):
+            done = self.run_task(2, "taskadd", *options, text="1 2 3\n")
+            self.assertIn("added 3 integers", done.stdout)
+            self.assertEqual(self.read("sum.txt"), "6\n")
+
     def test_more_ranks_than_integers(self):
         self.check([-7, 6], "-7 6", (6,))
         self.check([5], "+5", (4,))
@@ -122,7 +131,7 @@ class Protocol(TaskCase):
         self.assertEqual(fractions, sorted(fractions))
         self.assertLessEqual(fractions[-1], 1)
         said = re.fullmatch(r"@infinity summary (.*)", summary)[1]
-        self.assertRegex(said, rf"{verb} 6000 integers on 3 ranks in [0-9.]+ s: "
+        self.assertRegex(said, rf"{verb} 6000 random integers on 3 ranks in [0-9.]+ s: "
                                rf"{n_digits} digits in {output}")
         self.assertEqual(human, f"{program}: {said}")
 

@@ -125,7 +125,11 @@ mount_one (int fd, const char *target, GError **error)
 static gboolean
 write_text (const char *path, const char *text, GError **error)
 {
-  return g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error);
+  if (!g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error))
+    return FALSE;
+  if (g_str_has_prefix (text, "#!") && chmod (path, 0755) < 0)
+    return fail_with_errno (error, "making executable", path);
+  return TRUE;
 }
 
 static void

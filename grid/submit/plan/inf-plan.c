@@ -1,5 +1,6 @@
 #include "grid/submit/plan/inf-plan.h"
 
+#include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
@@ -40,6 +41,16 @@ static guint
 room_of (const InfPlanCandidate *candidate)
 {
   return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
+}
+
+/* Returns: how many slots @request needs on @candidate; 0: as many as it gets ranks */
+static guint
+get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  guint slots = 0;
+
+  inf_host_slots_lookup (request->hosts, candidate->name, &slots);
+  return slots > 0 ? slots : request->slots_per_node;
 }
 
 /* Why a peer can't be used. */
@@ -109,7 +120,7 @@ find_machine_obstacle (const InfPlanRequest *request, const InfPlanCandidate *ca
 static Obstacle
 find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  guint slots = MAX (request->slots_per_node, 1);
+  guint slots = MAX (get_wanted_slots (request, candidate), 1);
 
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     {
@@ -237,15 +248,16 @@ line_up (const InfPlanRequest *request, const InfPlanCandidate *candidates, guin
       g_ptr_array_sort (line, compare_candidates);
       return line;
     }
-  for (const char *const *name = request->hosts; *name; name++)
+  for (const char *const *entry = request->hosts; *entry; entry++)
     {
-      guint n_before = line->len;
+      guint n_before = line->len, slots;
+      g_autofree char *name = inf_host_slots_parse (*entry, &slots);
 
       for (guint i = 0; i < n_candidates; i++)
-        if (g_str_equal (candidates[i].name, *name))
+        if (g_str_equal (candidates[i].name, name))
           g_ptr_array_add (line, (gpointer)&candidates[i]);
       if (line->len == n_before)
-        reject (rejections, &(InfPlanCandidate){ .name = *name },
+        reject (rejections, &(InfPlanCandidate){ .name = name },
                 obstacle_of (g_strdup ("no member has this name"), cause_of ("unknown-host")));
     }
   return line;
@@ -394,7 +406,7 @@ append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *reques
       advise (cause, "memory", memory_bytes >> 20 << 20);
       g_string_append_printf (text, "; try --memory %" G_GUINT64_FORMAT "M", memory_bytes >> 20);
     }
-  else if (n_usable > 0)
+  else if (n_usable > 0 && inf_host_slots_count (request->hosts) == 0)
     {
       advise (cause, "nodes", n_usable);
       g_string_append_printf (text, "; try --nodes %u", n_usable);
@@ -649,11 +661,11 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
   g_autoptr (GPtrArray) usable = sift (request, candidates, n_candidates, plan->rejections);
   if (usable->len < MAX (request->nodes, 1))
     explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
-  else if (request->slots_per_node == 0)
+  else if (get_wanted_slots (request, usable->pdata[0]) == 0)
     spread_ranks (plan, request, candidates, n_candidates, usable);
   else
     for (guint i = 0; i < request->nodes; i++)
-      add_host (plan, usable->pdata[i], request->slots_per_node);
+      add_host (plan, usable->pdata[i], get_wanted_slots (request, usable->pdata[i]));
   if (inf_plan_is_possible (plan))
     fund (plan, request);
   return plan;
@@ -723,7 +735,7 @@ inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candida
 
   return !obstacle.reason
          && (!request->hosts || !request->hosts[0]
-             || g_strv_contains (request->hosts, candidate->name));
+             || inf_host_slots_lookup (request->hosts, candidate->name, NULL));
 }
 
 static gboolean

@@ -66,7 +66,7 @@ typedef struct
  * @slots_per_node: slots on each; 0: @ranks are spread over the hosts as evenly as they fit
  * @ranks: slots on all together; counts only without @slots_per_node
  * @hosts: (nullable) (array zero-terminated=1): names of the only hosts to be used, in the order in
- *   which they are preferred; empty: any
+ *   which they are preferred; empty: any. Or NAME:SLOTS for each of @nodes hosts
  * @excluded: (nullable) (array zero-terminated=1): names of hosts not to be used
  * @memory_bytes: memory on each; 0: any
  * @time_limit_us: how long the program may run, above 0

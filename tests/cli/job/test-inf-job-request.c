@@ -164,9 +164,9 @@ test_stages_the_input_of_a_task (Fixture *fixture, gconstpointer data)
   assert_key (other, "inputs", staged);
   assert_key (other, "args", "['--with', 'numbers.txt', '--input']");
   g_autoptr (GVariant) bare
-      = build_task (NULL, "taskadd", "--seed", "5", "-x", "7", fixture->numbers, NULL);
+      = build_task (NULL, "taskadd", "--seed", "5", "-z", "7", fixture->numbers, NULL);
   assert_key (bare, "inputs", staged);
-  assert_key (bare, "args", "['--seed', '5', '-x', '7', 'numbers.txt']");
+  assert_key (bare, "args", "['--seed', '5', '-z', '7', 'numbers.txt']");
 }
 
 static void

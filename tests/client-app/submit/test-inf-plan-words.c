@@ -17,11 +17,12 @@ test_hosts_and_cost (void)
 
   describe (&words, "{'possible': <true>, 'reason': <''>, 'hosts': <[('ash', @u 1, @t 500),"
                     " ('elm', 1, 750)]>, 'price-per-minute': <@t 75000>,"
-                    " 'worst-case': <@t 4500000>}");
+                    " 'worst-case': <@t 4500000>, 'time-limit-us': <@t 600000000>}");
   g_assert_true (words.is_possible);
   g_assert_cmpstr (words.title, ==, "Runs on 2 computers: ash, elm");
-  g_assert_cmpstr (words.cost, ==,
-                   "0.07 credits a minute · at most 4.50 · leaves you 995.50 or more");
+  g_assert_cmpstr (
+      words.cost, ==,
+      "0.07 credits a minute · at most 4.50 · leaves you 995.50 or more · time limit 10 minutes");
   g_assert_cmpstr (words.warning, ==, "");
 }
 

@@ -223,6 +223,17 @@ test_a_file_finds_its_place (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_an_unnamed_input_is_the_tasks (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) spec = g_variant_ref_sink (
+      g_variant_new_parsed ("{'program': <'taskadd'>, 'inputs': <[('numbers', '/numbers')]>}"));
+  g_autoptr (InfSubmission) form = inf_submission_from_spec (spec, fixture->tasks);
+
+  g_assert_cmpstr (g_hash_table_lookup (form->values, "input"), ==, "/numbers");
+  g_assert_cmpuint (form->inputs->len, ==, 0);
+}
+
+static void
 test_habits_survive_file_and_form (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) spec = g_variant_new_parsed (
@@ -348,6 +359,7 @@ main (int argc, char **argv)
   ADD ("an-input-called-like-the-program-is-told", test_an_input_called_like_the_program_is_told);
   ADD ("limits-are-in-the-specification", test_limits_are_in_the_specification);
   ADD ("a-file-finds-its-place", test_a_file_finds_its_place);
+  ADD ("an-unnamed-input-is-the-tasks", test_an_unnamed_input_is_the_tasks);
   ADD ("prices-are-exact", test_prices_are_exact);
   ADD ("fields-are-set-as-text", test_fields_are_set_as_text);
   ADD ("a-specification-makes-itself-again", test_a_specification_makes_itself_again);

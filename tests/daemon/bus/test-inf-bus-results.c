@@ -123,7 +123,7 @@ test_tells_of_a_new_one (NodeFixture *fixture, gconstpointer data)
   result = node_fixture_call (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
   log = g_build_filename (fixture->dir, "results", "sum-1", "log.txt", NULL);
   g_assert_true (g_file_get_contents (log, &printed, NULL, NULL));
-  g_assert_nonnull (strstr (printed, "added 10 integers"));
+  g_assert_nonnull (strstr (printed, "added 10 random integers"));
 }
 
 static void

@@ -46,13 +46,14 @@ static void
 test_survives_the_dictionary_and_the_variant (void)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfJobSpec) spec = parse (
-      "{'program': <'/home/me/a.out'>, 'args': <['-x', 'a b']>, 'env': <['A=b c']>, "
-      "'inputs': <[('n.txt', '/data/n.txt'), ('m', '/data/m')]>, 'outputs': <['*.txt']>, "
-      "'name': <'mine'>, 'nodes': <uint32 3>, 'slots': <uint32 2>, 'memory-bytes': <uint64 1024>, "
-      "'time-limit-us': <uint64 5000000>, 'max-price-ucredits': <uint64 7>, "
-      "'retries': <uint32 1>, 'wait-for-hosts': <true>}",
-      &error);
+  g_autoptr (InfJobSpec) spec
+      = parse ("{'program': <'/home/me/a.out'>, 'args': <['-x', 'a b']>, 'env': <['A=b c']>, "
+               "'inputs': <[('n.txt', '/data/n.txt'), ('m', '/data/m')]>, 'outputs': <['*.txt']>, "
+               "'name': <'mine'>, 'nodes': <uint32 3>, 'slots': <uint32 2>, 'memory-bytes': "
+               "<uint64 1048576>, "
+               "'time-limit-us': <uint64 5000000>, 'max-price-ucredits': <uint64 7>, "
+               "'retries': <uint32 1>, 'wait-for-hosts': <true>}",
+               &error);
   g_assert_no_error (error);
   memset (spec->object.sha256, 1, sizeof spec->object.sha256);
   spec->object.size_bytes = 99;
@@ -196,6 +197,51 @@ test_wanted_outputs_are_patterns (void)
   g_assert_false (inf_job_spec_wants_output (some, "core"));
 }
 
+static void
+assert_task_args (const char *text, const char *expected)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfJobSpec) spec = parse (text, &error);
+
+  g_assert_no_error (error);
+  g_autofree char *args = g_strjoinv (" ", spec->args);
+  g_assert_cmpstr (args, ==, expected);
+}
+
+static void
+test_task_inputs_are_used_or_refused (void)
+{
+  assert_task_args ("{'program': <'taskadd'>, 'inputs': <[('a', '/a')]>}", "--input a");
+  assert_task_args ("{'program': <'taskadd'>, 'inputs': <[('d', '/d')]>, 'args': <['-id/a']>}",
+                    "-id/a");
+  assert_task_args ("{'program': <'taskfetch'>, 'inputs': <[('old', '/o'), ('a', '/a')]>,"
+                    " 'args': <['--head', '--resume=old']>}",
+                    "--input a --head --resume=old");
+  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', '/a'), ('b', '/b')]>}",
+                  INF_ERROR_INVALID, "“b”");
+  assert_refused ("{'program': <'taskmult'>, 'inputs': <[('a', '/a')]>, 'args': <['-g', '5']>}",
+                  INF_ERROR_INVALID, "“a”");
+  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>}", INF_ERROR_INVALID, "“.”");
+  assert_refused (
+      "{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>, 'args': <['--generate', '5']>}",
+      INF_ERROR_INVALID, "“.”");
+  assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "“a”");
+}
+
+static void
+test_host_slots_and_memory (void)
+{
+  g_autoptr (InfJobSpec) spec = parse ("{'program': <'a'>, 'hosts': <['elm:3', 'ash:1']>}", NULL);
+
+  g_assert_cmpuint (inf_job_spec_count_ranks (spec), ==, 4);
+  g_assert_cmpuint (spec->nodes, ==, 2);
+  assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'ash']>}", INF_ERROR_INVALID, "“ash”");
+  assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'elm:1']>}", INF_ERROR_INVALID, "once");
+  assert_refused ("{'program': <'a'>, 'hosts': <['elm:3']>, 'slots': <@u 4>}", INF_ERROR_INVALID,
+                  "conflicts");
+  assert_refused ("{'program': <'a'>, 'memory-bytes': <@t 2000>}", INF_ERROR_INVALID, "unit");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -209,5 +255,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-spec/program-name", test_program_keeps_its_name);
   g_test_add_func ("/job-spec/neighbours", test_program_lies_where_its_neighbours_are);
   g_test_add_func ("/job-spec/wanted-outputs", test_wanted_outputs_are_patterns);
+  g_test_add_func ("/job-spec/task-inputs", test_task_inputs_are_used_or_refused);
+  g_test_add_func ("/job-spec/host-slots-and-memory", test_host_slots_and_memory);
   return g_test_run ();
 }

@@ -41,6 +41,8 @@ test_refuses (void)
 {
   const char *lines[][2] = {
     { "", "nothing to fetch: name URLs, or a file of them with --input" },
+    { "-host a", "-host is not an option; try --help" },
+    { "-i a -i b", "b: one input file is expected, not several; try --help" },
     { "--fast http://a", "--fast is not an option; try --help" },
     { "http://a --input", "--input needs a value; try --help" },
     { "http://a --concurrency 0",

@@ -63,6 +63,8 @@ test_refuses (void)
 {
   const char *lines[][2] = {
     { "--fast", "--fast is not an option; try --help" },
+    { "-host a", "-host is not an option; try --help" },
+    { "-i a -i b", "b: one input file is expected, not several; try --help" },
     { "-x", "-x is not an option; try --help" },
     { "--seed", "--seed needs a value; try --help" },
     { "a b", "b: one input file is expected, not several; try --help" },

@@ -1,0 +1,177 @@
+#include "cli/inf-option-words.h"
+
+#include <string.h>
+
+/* GLib reads every word with one dash as a group of letters, so "-host" prints the help and
+ * succeeds. This rewrites such words into the long options that they mean, or refuses them. */
+
+typedef struct
+{
+  const GOptionEntry *entries;
+  const InfForeignOption *foreign;
+  char **next;
+  GStrvBuilder *words;
+} Reader;
+
+/* @name: a long name, or one letter */
+static const GOptionEntry *
+find_entry (const GOptionEntry *entry, const char *name)
+{
+  for (; entry && entry->long_name; entry++)
+    if (g_str_equal (entry->long_name, name) || (*name && !name[1] && entry->short_name == *name))
+      return entry;
+  return NULL;
+}
+
+static const GOptionEntry *
+find_letter (const GOptionEntry *entries, char letter)
+{
+  return find_entry (entries, (const char[]){ letter, '\0' });
+}
+
+static const InfForeignOption *
+find_foreign (const InfForeignOption *option, const char *name)
+{
+  for (; option && option->names; option++)
+    {
+      g_auto (GStrv) names = g_strsplit (option->names, " ", -1);
+      if (g_strv_contains ((const char *const *)names, name))
+        return option;
+    }
+  return NULL;
+}
+
+static gboolean
+takes_value (const GOptionEntry *entry)
+{
+  return entry->arg != G_OPTION_ARG_NONE
+         && !(entry->flags & (G_OPTION_FLAG_NO_ARG | G_OPTION_FLAG_OPTIONAL_ARG));
+}
+
+/* @value: (nullable): what was attached to the option as @written */
+static gboolean
+add_option (Reader *reader, const GOptionEntry *entry, const char *written, const char *value,
+            GError **error)
+{
+  gboolean is_pair = g_strcmp0 (entry->arg_description, INF_OPTION_PAIR) == 0;
+  const char *second = NULL;
+
+  if (value && entry->arg == G_OPTION_ARG_NONE)
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s: --%s takes no value",
+                   written, entry->long_name);
+      return FALSE;
+    }
+  if (!value && takes_value (entry) && *reader->next)
+    value = *reader->next++;
+  if (is_pair && value && !strchr (value, '=') && *reader->next)
+    second = *reader->next++;
+  g_autofree char *word = g_strconcat ("--", entry->long_name, value ? "=" : NULL, value,
+                                       second ? "=" : NULL, second, NULL);
+  g_strv_builder_add (reader->words, word);
+  return TRUE;
+}
+
+/* "-qf", "-qn 4" or "-n4". Only a number may be attached, or "-tag-output" would set -t. */
+static gboolean
+add_letters (Reader *reader, const char *word, GError **error)
+{
+  for (const char *letter = word + 1; *letter; letter++)
+    {
+      const GOptionEntry *entry = find_letter (reader->entries, *letter);
+      gboolean has_value = entry && takes_value (entry) && letter[1];
+
+      if (!entry || (has_value && !g_ascii_isdigit (letter[1])))
+        {
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION, "Unknown option %s",
+                       word);
+          return FALSE;
+        }
+      if (!add_option (reader, entry, word, has_value ? letter + 1 : NULL, error))
+        return FALSE;
+      if (has_value)
+        break;
+    }
+  return TRUE;
+}
+
+static gboolean
+is_help (const char *name)
+{
+  return g_strv_contains ((const char *[]){ "h", "?", "help", NULL }, name);
+}
+
+static gboolean
+read_option (Reader *reader, const char *word, GError **error)
+{
+  const char *start = word + (word[1] == '-' ? 2 : 1), *equals = strchr (start, '=');
+  g_autofree char *name = g_strndup (start, strcspn (start, "="));
+  const GOptionEntry *entry = find_entry (reader->entries, name);
+  const InfForeignOption *foreign = entry ? NULL : find_foreign (reader->foreign, name);
+
+  /* "-c4" */
+  if (!foreign && !entry && word[1] != '-' && g_ascii_isdigit (word[2]))
+    {
+      foreign = find_foreign (reader->foreign, (const char[]){ word[1], '\0' });
+      foreign = foreign && foreign->advice ? foreign : NULL;
+    }
+  if (foreign && foreign->advice)
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION,
+                   "%.*s is not supported: %s", (int)strcspn (word, "="), word, foreign->advice);
+      return FALSE;
+    }
+  if (foreign)
+    entry = find_entry (reader->entries, foreign->ours);
+  if (entry)
+    return add_option (reader, entry, word, equals ? equals + 1 : NULL, error);
+  if (is_help (name))
+    g_strv_builder_add (reader->words, "--help");
+  else if (word[1] == '-')
+    g_strv_builder_add (reader->words, word);
+  else
+    return add_letters (reader, word, error);
+  return TRUE;
+}
+
+/**
+ * inf_option_words_normalize:
+ * @argv: (array zero-terminated=1): a command's name, then its options and arguments
+ * @entries: (nullable): its options
+ * @foreign: (nullable): options of other programs that it translates or explains
+ * @is_strict: whether the first argument ends the options
+ * @error: a #GOptionError
+ *
+ * Returns: (transfer full) (nullable): @argv with each known option as one word, "--name" or
+ *   "--name=value"; arguments are unchanged
+ */
+char **
+inf_option_words_normalize (char **argv, const GOptionEntry *entries,
+                            const InfForeignOption *foreign, gboolean is_strict, GError **error)
+{
+  g_autoptr (GStrvBuilder) words = g_strv_builder_new ();
+  Reader reader = { entries, foreign, argv + 1, words };
+  gboolean has_options = TRUE;
+
+  g_strv_builder_add (words, argv[0]);
+  while (*reader.next)
+    {
+      const char *word = *reader.next++;
+      gboolean is_argument = word[0] != '-' || !word[1];
+
+      if (g_str_equal (word, "--") || (is_argument && is_strict))
+        has_options = FALSE;
+      if (!has_options || is_argument)
+        g_strv_builder_add (words, word);
+      /* "run -h elm ./a" is meant to run something, so it must not succeed with the help. */
+      else if (is_strict && g_str_equal (word, "-h") && *reader.next)
+        {
+          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                               "-h prints the help and takes no arguments");
+          return NULL;
+        }
+      else if (!read_option (&reader, word, error))
+        return NULL;
+    }
+  return g_strv_builder_end (words);
+}

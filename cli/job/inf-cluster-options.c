@@ -1,0 +1,166 @@
+#include "cli/job/inf-cluster-options.h"
+
+#include "cli/inf-quantity.h"
+
+#include <string.h>
+
+const InfForeignOption inf_cluster_options[] = {
+  { "np ntasks", .ours = "ranks" },
+  { "H", .ours = "host" },
+  { "machinefile", .ours = "hostfile" },
+  { "gmca", .ours = "mca" },
+  { "oversubscribe overcommit O use-hwthread-cpus",
+    .advice
+    = "each rank needs a slot of its own; leave it out, and lower -n if slots are missing" },
+  { "nooversubscribe allow-run-as-root mpi parsable", .advice = "it is not needed; leave it out" },
+  { "npernode ppn perhost ntasks-per-node tasks-per-node",
+    .advice = "use -N HOSTS --slots RANKS_PER_HOST" },
+  { "map-by rank-by pernode bynode byslot npersocket distribution rankfile rf",
+    .advice = "place ranks with -N HOSTS --slots RANKS_PER_HOST, or --host NAME:SLOTS,…" },
+  { "bind-to bind-to-core bind-to-socket cpu-bind cpu_bind cpu-set cpu-list report-bindings hint",
+    .advice = "ranks are not bound to cores; leave it out" },
+  { "c cpus-per-task cpus-per-proc cpus-per-rank",
+    .advice
+    = "for T threads in one rank per host, use -n HOSTS -N HOSTS --slots T -x OMP_NUM_THREADS=T" },
+  { "w nodelist hosts", .advice = "use --host NAME,…" },
+  { "F f nodefile default-hostfile", .advice = "use --hostfile FILE" },
+  { "nolocal", .advice = "use --exclude with this node's name" },
+  { "J job-name", .advice = "use --name NAME" },
+  { "timeout", .advice = "use --time-limit, such as --time-limit 1800s" },
+  { "mem-per-cpu", .advice = "use --mem with the memory per host" },
+  { "export genv envlist", .advice = "use -x NAME or -x NAME=VALUE for each variable" },
+  { "wdir wd chdir D path preload-files preload-binary s bcast",
+    .advice = "the program starts in /job; send files there with --input FILE or --input DIR=." },
+  { "e error output-filename merge-stderr-to-stdout",
+    .advice = "redirect the output of “infinity run”, or read it with “infinity job log”" },
+  { "l label tag-output timestamp-output",
+    .advice = "output is not labeled; a rank can print $OMPI_COMM_WORLD_RANK" },
+  { "u unbuffered", .advice = "output is passed on line by line; leave it out" },
+  { "stdin pty", .advice = "rank 0 reads the standard input of “infinity run”; leave it out" },
+  { "p partition A account qos C constraint reservation",
+    .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
+  { "exclusive", .advice = "use --slots with the number of slots that a host has" },
+  { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs can't use GPUs" },
+  { "a array", .advice = "call “infinity submit” in a loop" },
+  { "d dependency", .advice = "run “infinity job wait JOB” before you submit the next job" },
+  { "requeue", .advice = "use --retries N" },
+  { "multi-prog app", .advice = "write the programs as “-n 1 ./a : -n 7 ./b”" },
+  { "wrap", .advice = "name the program after the options" },
+  { "mail-type mail-user", .advice = "run “infinity job wait JOB”, then send the mail" },
+  { "prefix prtemca pmixmca",
+    .advice = "Infinity starts Open MPI on the hosts itself; leave it out" },
+  { NULL },
+};
+
+/**
+ * inf_cluster_parse_time:
+ * @text: as for Slurm's --time: M, M:S, H:M:S, D-H, D-H:M or D-H:M:S; or with units, as for
+ *   inf_quantity_parse_duration()
+ * @ret_seconds: (out): the duration
+ * @error: %G_OPTION_ERROR_BAD_VALUE
+ */
+gboolean
+inf_cluster_parse_time (const char *text, guint64 *ret_seconds, GError **error)
+{
+  static const guint64 unit_seconds[] = { 86400, 3600, 60, 1 };
+
+  if (!g_regex_match_simple ("^(\\d{1,9}-)?\\d{1,9}(:\\d{1,9}){0,2}$", text,
+                             G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
+    {
+      if (inf_quantity_parse_duration (text, ret_seconds, NULL))
+        return TRUE;
+      g_set_error (
+          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+          "invalid time “%s”: write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m", text);
+      return FALSE;
+    }
+
+  g_auto (GStrv) fields = g_strsplit_set (text, "-:", -1);
+  guint unit = strchr (text, '-') ? 0 : g_strv_length (fields) == 3 ? 1 : 2;
+
+  *ret_seconds = 0;
+  for (char **field = fields; *field; field++)
+    *ret_seconds += g_ascii_strtoull (*field, NULL, 10) * unit_seconds[unit++];
+  return TRUE;
+}
+
+/**
+ * inf_cluster_parse_memory:
+ * @text: as for Slurm's --mem: a number of MiB, or a size with a unit
+ * @ret_size_bytes: (out): above 0
+ * @error: %G_OPTION_ERROR_BAD_VALUE
+ */
+gboolean
+inf_cluster_parse_memory (const char *text, guint64 *ret_size_bytes, GError **error)
+{
+  gboolean is_bare = *text && !text[strspn (text, G_CSET_DIGITS)];
+  g_autofree char *size = g_strconcat (text, is_bare ? "M" : "", NULL);
+
+  if (!inf_quantity_parse_size (size, ret_size_bytes, error))
+    return FALSE;
+  if (*ret_size_bytes == 0)
+    g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                         "--mem=0, all of a host's memory, is not supported: give a size, or "
+                         "leave it out to get the slots' share");
+  return *ret_size_bytes > 0;
+}
+
+/* @selection: a list of Open MPI components, or after "^" a list of excluded ones */
+static gboolean
+selects (const char *selection, const char *component)
+{
+  g_auto (GStrv) names = g_strsplit (selection + (*selection == '^'), ",", -1);
+
+  return !*selection
+         || g_strv_contains ((const char *const *)names, component) != (*selection == '^');
+}
+
+/* Returns: (nullable): why the parameter can't be set */
+static const char *
+check_mca (const char *name, const char *value)
+{
+  if (g_regex_match_simple (
+          "^(orte|prte|plm|oob|ras|rmaps|rml|routed|rtc|odls|iof|ess|errmgr|grpcomm|"
+          "state|schizo|regx|filem|pmix|hwloc|mca_base_env_list)(_|$)",
+          name, 0, 0))
+    return "Infinity starts and places the ranks itself";
+  if (g_regex_match_simple ("^btl_tcp_(if_|disable_family)", name, 0, 0))
+    return "jobs have a private network with one interface";
+  if (g_str_equal (name, "btl") && !(selects (value, "tcp") && selects (value, "self")))
+    return "ranks communicate over TCP, so btl must include tcp and self";
+  if (g_str_equal (name, "pml") && !selects (value, "ob1"))
+    return "ranks communicate over TCP, so pml must include ob1";
+  if ((g_str_equal (name, "mtl") && *value != '^')
+      || (g_str_equal (name, "osc") && g_str_equal (value, "ucx")))
+    return "ranks communicate over TCP, which this component does not use";
+  if (g_str_has_suffix (name, "_single_copy_mechanism") && !g_str_equal (value, "none"))
+    return "the sandbox does not let ranks access each other's memory";
+  return NULL;
+}
+
+/**
+ * inf_cluster_parse_mca:
+ * @setting: NAME=VALUE, from `--mca NAME VALUE`
+ * @error: %G_OPTION_ERROR_BAD_VALUE, also for a parameter that would have no effect in a rank or
+ *   would keep ranks from communicating
+ *
+ * Returns: (transfer full) (nullable): the environment variable that sets the parameter in a rank
+ */
+char *
+inf_cluster_parse_mca (const char *setting, GError **error)
+{
+  const char *equals = strchr (setting, '=');
+
+  if (!g_regex_match_simple ("^\\w+=", setting, G_REGEX_RAW, 0))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "invalid MCA parameter “%s”: write --mca NAME VALUE", setting);
+      return NULL;
+    }
+  g_autofree char *name = g_strndup (setting, (gsize)(equals - setting));
+  const char *reason = check_mca (name, equals + 1);
+  if (reason)
+    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                 "--mca %s %s is not supported: %s; leave it out", name, equals + 1, reason);
+  return reason ? NULL : g_strconcat ("OMPI_MCA_", setting, NULL);
+}

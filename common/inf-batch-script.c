@@ -1,0 +1,420 @@
+#include "common/inf-batch-script.h"
+
+#include "common/inf-error.h"
+#include "common/inf-shell-lexer.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Recognizes jobs that were written for a batch system. Infinity runs a job's program as the ranks,
+ * so directives would be ignored, and a call of mpirun would fail while the script goes on. Calls
+ * that can't be seen here fail the job when they happen (grid/mpi/inf-launcher-stub.c). */
+
+#define MAX_SCRIPT_BYTES (1 << 20)
+#define MAX_SCRIPTS 32
+
+const char *const inf_mpi_launchers[] = { "mpirun", "mpiexec", "srun", NULL };
+
+static const char *const shells[]
+    = { "sh", "bash", "dash", "ksh", "zsh", "csh", "tcsh", "source", ".", NULL };
+/* Words that can come before the name of a command. */
+static const char *const prefixes[]
+    = { "if",   "then", "elif", "else",  "while", "until",   "do",     "!",       "{",       "exec",
+        "eval", "env",  "time", "nohup", "nice",  "timeout", "stdbuf", "taskset", "numactl", NULL };
+
+/* The options of mpirun and Slurm that take values. */
+static const struct
+{
+  const char *names;
+  const char *ours; /* NULL: it is dropped */
+  guint n_values;
+} options[] = {
+  { "J job-name", "--name", 1 },
+  { "N nodes", "-N", 1 },
+  { "n np ntasks", "-n", 1 },
+  { "ntasks-per-node npernode ppn", "--slots", 1 },
+  { "t time", "--time", 1 },
+  { "mem", "--mem", 1 },
+  { "H host w nodelist", "--host", 1 },
+  { "hostfile machinefile", "--hostfile", 1 },
+  { "x", "-x", 1 },
+  { "mca gmca", "--mca", 2 },
+  { "c cpus-per-task o output e error p partition A account m distribution map-by rank-by bind-to "
+    "cpu-bind wdir wd D chdir mpi gres export mem-per-cpu timeout prefix f",
+    NULL, 1 },
+};
+
+typedef struct
+{
+  GVariant *inputs; /* a(ss), or NULL */
+  const char *local_dir;
+  const char *file; /* being read; NULL for the job's command line */
+  guint n_scripts;
+
+  char *settings[G_N_ELEMENTS (options)]; /* our option with its values, as shell words */
+  char *directive;                        /* the first one's prefix, such as "#SBATCH" */
+  char *directive_file;
+  char *launcher; /* of the first call */
+  char *launcher_file;
+  char *command; /* what that call runs */
+} Scan;
+
+static void scan_command (const InfShellWord *words, guint n_words, gpointer user_data);
+static void scan_comment (const char *line, gpointer user_data);
+
+static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
+
+static void
+scan_clear (Scan *scan)
+{
+  g_clear_pointer (&scan->inputs, g_variant_unref);
+  for (guint i = 0; i < G_N_ELEMENTS (options); i++)
+    g_free (scan->settings[i]);
+  g_free (scan->directive);
+  g_free (scan->directive_file);
+  g_free (scan->launcher);
+  g_free (scan->launcher_file);
+  g_free (scan->command);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Scan, scan_clear)
+
+static const char *
+get_base_name (const char *path)
+{
+  return strrchr (path, '/') ? strrchr (path, '/') + 1 : path;
+}
+
+/* Returns: the index in options[], or -1 */
+static int
+find_option (const char *name)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (options); i++)
+    {
+      g_auto (GStrv) names = g_strsplit (options[i].names, " ", -1);
+      if (g_strv_contains ((const char *const *)names, name))
+        return (int)i;
+    }
+  return -1;
+}
+
+static void
+set_option (Scan *scan, int index, const char *value, const char *second)
+{
+  const char *ours = options[index].ours;
+  g_autofree char *old = scan->settings[index];
+  gboolean repeats = old && (options[index].n_values == 2 || g_str_equal (ours, "-x"));
+
+  /* Slurm's variables repeat the directives, and are not set here. */
+  if (!ours || strstr (value, "SLURM_") || strstr (value, "PBS_"))
+    g_steal_pointer (&old);
+  else
+    scan->settings[index] = g_strconcat (repeats ? old : "", " ", ours, " ", value,
+                                         second ? " " : NULL, second, NULL);
+}
+
+/* Returns: how many of @words are options and their values */
+static guint
+read_options (Scan *scan, const InfShellWord *words, guint n_words, gboolean is_slurm)
+{
+  guint i = 0;
+
+  while (i < n_words && words[i].source[0] == '-')
+    {
+      const char *word = words[i++].source, *start = word + strspn (word, "-");
+      gboolean has_number = start == word + 1 && *start && g_ascii_isdigit (start[1]);
+      g_autofree char *name = g_strndup (start, has_number ? 1 : strcspn (start, "="));
+      const char *value = has_number            ? start + 1
+                          : strchr (start, '=') ? strchr (start, '=') + 1
+                                                : NULL;
+      /* Two letters mean something else to Slurm than to mpirun. */
+      gboolean is_excluding = is_slurm && g_str_equal (name, "x");
+      int index = find_option (is_excluding                           ? "f"
+                               : !is_slurm && g_str_equal (name, "N") ? "ppn"
+                                                                      : name);
+
+      if (index < 0)
+        continue;
+      if (!value && i < n_words)
+        value = words[i++].source;
+      if (value)
+        set_option (scan, index, value,
+                    options[index].n_values == 2 && i < n_words ? words[i++].source : NULL);
+    }
+  return i;
+}
+
+static void
+read_directive (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  read_options (user_data, words, n_words, TRUE);
+}
+
+static void
+ignore_comment (const char *line, gpointer user_data)
+{
+}
+
+static void
+scan_comment (const char *line, gpointer user_data)
+{
+  static const InfShellFuncs funcs = { read_directive, ignore_comment };
+  Scan *scan = user_data;
+
+  if (!scan->file || !g_regex_match_simple ("^#(SBATCH|PBS|BSUB)\\s+-", line, G_REGEX_RAW, 0))
+    return;
+  if (!scan->directive)
+    {
+      scan->directive = g_strndup (line, strcspn (line, " \t"));
+      scan->directive_file = g_strdup (scan->file);
+    }
+  if (g_str_has_prefix (line, "#SBATCH") && !scan->launcher)
+    inf_shell_lex (line + strlen ("#SBATCH"), &funcs, scan);
+}
+
+static gboolean
+is_launcher (const char *path)
+{
+  /* also "mpirun.openmpi" */
+  g_auto (GStrv) parts = g_strsplit (get_base_name (path), ".", 2);
+
+  return parts[0] && g_strv_contains (inf_mpi_launchers, parts[0])
+         && (!parts[1]
+             || g_strv_contains ((const char *[]){ "openmpi", "mpich", "hydra", NULL }, parts[1]));
+}
+
+static void
+read_launch (Scan *scan, const InfShellWord *words, guint n_words)
+{
+  static const char *const queries[] = { "--version", "-version", "-V", "--help", "-h", NULL };
+  const char *name = get_base_name (words[0].text);
+
+  if (scan->launcher || (n_words > 1 && g_strv_contains (queries, words[1].text)))
+    return;
+  /* A script that starts itself with mpirun does so only when it isn't a rank yet. */
+  for (guint i = 1; i < n_words; i++)
+    if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
+      return;
+
+  GString *command = g_string_new (NULL);
+  guint first = 1 + read_options (scan, words + 1, n_words - 1, g_str_equal (name, "srun"));
+  for (guint i = first; i < n_words; i++)
+    g_string_append_printf (command, " %s", words[i].source);
+  if (command->len == 0)
+    g_string_append (command, " PROGRAM");
+  scan->command = g_string_free (command, FALSE);
+  scan->launcher = g_strdup (name);
+  scan->launcher_file = g_strdup (scan->file);
+}
+
+/* Returns: (transfer full) (nullable): the start of a regular file */
+static char *
+read_start (const char *path)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  struct stat info;
+  char *text = NULL;
+
+  if (fd < 0)
+    return NULL;
+  if (fstat (fd, &info) == 0 && S_ISREG (info.st_mode))
+    {
+      gsize size_bytes = (gsize)MIN (info.st_size, MAX_SCRIPT_BYTES);
+
+      text = g_malloc0 (size_bytes + 1);
+      if (read (fd, text, size_bytes) < 0)
+        *text = '\0';
+    }
+  close (fd);
+  return text;
+}
+
+static void
+scan_file (Scan *scan, const char *path)
+{
+  g_autofree char *text = scan->n_scripts++ < MAX_SCRIPTS ? read_start (path) : NULL;
+  const char *outer = scan->file;
+
+  if (!text)
+    return;
+  scan->file = get_base_name (path);
+  if (!g_str_has_prefix (text, "#!")
+      || g_regex_match_simple ("\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s", text, G_REGEX_RAW, 0))
+    inf_shell_lex (text, &scan_funcs, scan);
+  else
+    {
+      /* In other languages, only the comments before the first statement are understood. */
+      g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+      for (char **line = lines; *line && (**line == '#' || !**line); line++)
+        scan_comment (*line, scan);
+    }
+  scan->file = outer;
+}
+
+/* @name: a path as the job would use it */
+static void
+scan_input (Scan *scan, const char *name)
+{
+  g_autofree char *in_job = g_canonicalize_filename (name, "/job");
+
+  for (gsize i = scan->inputs ? g_variant_n_children (scan->inputs) : 0; i-- > 0;)
+    {
+      const char *input_name, *input_path;
+
+      g_variant_get_child (scan->inputs, i, "(&s&s)", &input_name, &input_path);
+      g_autofree char *place = g_canonicalize_filename (input_name, "/job");
+      if (!g_str_has_prefix (in_job, place) || !strchr ("/", in_job[strlen (place)]))
+        continue;
+      g_autofree char *path = g_strconcat (input_path, in_job + strlen (place), NULL);
+      if (g_file_test (path, G_FILE_TEST_EXISTS))
+        {
+          scan_file (scan, path);
+          return;
+        }
+    }
+  if (scan->local_dir && !scan->file)
+    {
+      g_autofree char *path = g_path_is_absolute (name)
+                                  ? g_strdup (name)
+                                  : g_build_filename (scan->local_dir, name, NULL);
+      scan_file (scan, path);
+    }
+}
+
+/* @words: the arguments of a shell, or of "source" */
+static void
+scan_shell (Scan *scan, const InfShellWord *words, guint n_words)
+{
+  gboolean is_inline = FALSE;
+  guint i = 0;
+
+  for (; i < n_words && words[i].text[0] == '-'; i++)
+    if (words[i].text[1] != '-')
+      {
+        is_inline |= strchr (words[i].text, 'c') != NULL;
+        i += g_str_has_suffix (words[i].text, "o");
+      }
+  if (i < n_words && !is_inline)
+    scan_input (scan, words[i].text);
+  else if (i < n_words && scan->n_scripts++ < MAX_SCRIPTS)
+    inf_shell_lex (words[i].text, &scan_funcs, scan);
+}
+
+/* Returns: the index of the command's name: behind reserved words, assignments, and wrappers with
+ *   their options and numbers */
+static guint
+find_name (const InfShellWord *words, guint n_words)
+{
+  guint i = 0;
+
+  while (i < n_words
+         && (g_strv_contains (prefixes, get_base_name (words[i].text))
+             || g_regex_match_simple (i > 0 ? "^(\\w+=|[-\\d])" : "^\\w+=", words[i].text,
+                                      G_REGEX_RAW, 0)))
+    i++;
+  return i;
+}
+
+static void
+scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  Scan *scan = user_data;
+  guint i = find_name (words, n_words);
+
+  if (i == n_words)
+    return;
+  if (is_launcher (words[i].text))
+    read_launch (scan, words + i, n_words - i);
+  else if (g_strv_contains (shells, get_base_name (words[i].text)))
+    scan_shell (scan, words + i + 1, n_words - i - 1);
+  else if (strchr (words[i].text, '/') && !g_path_is_absolute (words[i].text))
+    scan_input (scan, words[i].text);
+}
+
+static void
+scan_program (Scan *scan, const char *program, const char *const *args)
+{
+  g_autoptr (GString) line = g_string_new (NULL);
+  g_autofree char *name = g_shell_quote (get_base_name (program));
+
+  g_string_append (line, name);
+  for (; args && *args; args++)
+    {
+      gboolean is_plain = g_regex_match_simple ("\\A[-\\w./=:,+^@%]+\\z", *args, G_REGEX_RAW, 0);
+      g_autofree char *word = is_plain ? g_strdup (*args) : g_shell_quote (*args);
+      g_string_append_printf (line, " %s", word);
+    }
+  inf_shell_lex (line->str, &scan_funcs, scan);
+  if (g_path_is_absolute (program) && !scan->launcher)
+    scan_file (scan, program);
+}
+
+static char *
+explain (const Scan *scan)
+{
+  GString *text = g_string_new (NULL);
+
+  if (scan->launcher && scan->launcher_file)
+    g_string_printf (text, "%s calls %s, which", scan->launcher_file, scan->launcher);
+  else if (scan->launcher)
+    g_string_assign (text, scan->launcher);
+  if (scan->launcher)
+    g_string_append (text, " can't run inside a job: Infinity starts the ranks itself.");
+  if (scan->directive)
+    g_string_append_printf (text, "%s%s has %s lines, which Infinity does not read.",
+                            scan->launcher ? " " : "", scan->directive_file, scan->directive);
+  g_string_append (text, scan->launcher ? " Use this command instead: infinity run"
+                                        : " Remove them, and use this command: infinity run");
+  for (guint i = 0; i < G_N_ELEMENTS (options); i++)
+    {
+      /* Without a launcher, Slurm runs the script once, however many tasks it asks for. */
+      gboolean is_count = g_strv_contains ((const char *[]){ "-N", "-n", "--slots", NULL },
+                                           options[i].ours ? options[i].ours : "");
+      if (scan->settings[i] && (scan->launcher || !is_count))
+        g_string_append (text, scan->settings[i]);
+    }
+  /* A batch script expects the directory that it was submitted from. */
+  if (scan->launcher_file || scan->directive)
+    g_string_append (text, " --input . --to .");
+  if (scan->launcher)
+    g_string_append (text, scan->command);
+  else
+    g_string_append_printf (text, " ./%s", scan->directive_file);
+  return g_string_free (text, FALSE);
+}
+
+/**
+ * inf_batch_script_check_job:
+ * @spec: a job's specification, `a{sv}`, as for Jobs1.Submit
+ * @local_dir: (nullable): where to look for a script that the arguments name and the inputs lack
+ * @error: %INF_ERROR_UNSUPPORTED, with the equivalent `infinity run` command
+ *
+ * Reads the job's programs and the scripts that they run, so it blocks. Unreadable files pass.
+ *
+ * Returns: whether the job has neither batch directives nor a call of an MPI launcher
+ */
+gboolean
+inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **error)
+{
+  g_auto (Scan) scan = { .local_dir = local_dir };
+  g_autoptr (GVariantIter) commands = NULL;
+  g_autofree const char **args = NULL;
+  const char *program = "", **further_args;
+
+  scan.inputs = g_variant_lookup_value (spec, "inputs", G_VARIANT_TYPE ("a(ss)"));
+  g_variant_lookup (spec, "program", "&s", &program);
+  g_variant_lookup (spec, "args", "^a&s", &args);
+  scan_program (&scan, program, args);
+  g_variant_lookup (spec, "commands", "a(usas)", &commands);
+  while (commands && g_variant_iter_loop (commands, "(u&s^a&s)", NULL, &program, &further_args))
+    scan_program (&scan, program, further_args);
+  if (!scan.launcher && !scan.directive)
+    return TRUE;
+
+  g_autofree char *text = explain (&scan);
+  g_autofree char *valid = g_utf8_make_valid (text, -1);
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, valid);
+  return FALSE;
+}

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <glib.h>
+
+G_BEGIN_DECLS
+
+/**
+ * InfShellWord:
+ * @text: without quotes; expansions such as $HOME are left as they are
+ * @source: as written
+ */
+typedef struct
+{
+  char *text;
+  char *source;
+} InfShellWord;
+
+/**
+ * InfShellFuncs:
+ * @command: called for each simple command, which has at least one word. Reserved words such as
+ *   "then" and redirections are among the words
+ * @comment: called for each comment that starts a line, including its "#"
+ */
+typedef struct
+{
+  void (*command) (const InfShellWord *words, guint n_words, gpointer user_data);
+  void (*comment) (const char *line, gpointer user_data);
+} InfShellFuncs;
+
+void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);
+
+G_END_DECLS
