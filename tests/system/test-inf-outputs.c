@@ -99,15 +99,17 @@ test_unmatched_patterns (void)
                  "*Warning: no file matches the output pattern “typo”.\nash.dat\n");
 }
 
-/* ash has no match, and can tell so long before elm has listed its files. */
+/* ash has no match, and lists its files before elm does. The second run checks the measurement. */
 static void
 test_unwanted_files_are_not_downloaded (void)
 {
-  assert_prints ("job '[ $INFINITY_HOST = ash ] && echo unwanted >core && exit\n"
-                 "echo wanted >sum; truncate -s 30M large'\n"
-                 "infinity run -q --host elm,ash --separate-folders -o sum --to out ./job; ls out\n"
-                 "grep -rhxE '(un)?wanted' $INFINITY_HOME/objects",
-                 "sum\nwanted\n");
+  assert_prints ("job '[ $INFINITY_HOST = ash ] && exec head -c 4M /dev/urandom >core\n"
+                 "echo 1 >sum; truncate -s 30M large'\n"
+                 "received () { cat /sys/class/net/eth0/statistics/rx_bytes; }\n"
+                 "for pattern in sum core; do before=$(received)\n"
+                 "infinity run -q --host elm,ash --separate-folders -o $pattern ./job\n"
+                 "echo $(($(received) - before > 4000000)); done",
+                 "0\n1\n");
 }
 
 static void
