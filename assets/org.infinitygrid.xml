@@ -459,9 +459,14 @@
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
     </method>
+    <!-- Copies the programs and inputs before it answers, so call it without a timeout. COPY: see Copies1; closing the connection
+         cancels it too. SKIPPED: the first 100 of the N_SKIPPED entries of input folders that are not sent; a folder ends with "/". -->
     <method name="Submit">
       <arg name="spec" type="a{sv}" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
       <arg name="id" type="s" direction="out"/>
+      <arg name="skipped" type="as" direction="out"/>
+      <arg name="n_skipped" type="u" direction="out"/>
     </method>
     <!-- As Submit. INPUT is open for reading: a file, a pipe or a socket, which rank 0 reads as its standard input. NEEDED: whether the
          job rather fails than runs without it, when infinityd is restarted and has it no more. -->
@@ -470,7 +475,10 @@
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="input" type="h" direction="in"/>
       <arg name="needed" type="b" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
       <arg name="id" type="s" direction="out"/>
+      <arg name="skipped" type="as" direction="out"/>
+      <arg name="n_skipped" type="u" direction="out"/>
     </method>
     <!-- LANGUAGE: of the texts: "de", "de_AT"; "" for English. -->
     <method name="ListTasks">
@@ -728,7 +736,7 @@
   </interface>
 
   <!--
-    org.infinitygrid.Copies1: how far it is with what Files1 and Results1 copy on this machine.
+    org.infinitygrid.Copies1: how far it is with what Files1, Jobs1 and Results1 copy on this machine.
 
     What copies takes COPY: what its caller calls it, another name than that of any other copy that this caller has under way; ""
     when nobody is to be told. It answers when all of it is there. Cancelled, it fails with Cancelled, and nothing of it is left;

@@ -19,26 +19,39 @@ typedef struct
   const char *verb;
 } Call;
 
-static void
-on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64 total_bytes,
-             gpointer user_data)
+/**
+ * inf_copy_call_show_progress:
+ * @verb: what is being done, such as "copying"
+ * @total_bytes: 0 while it is unknown
+ */
+void
+inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint64 done_bytes,
+                             guint64 total_bytes)
 {
-  Call *call = user_data;
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *done = inf_quantity_format_size (done_bytes);
   g_autofree char *total = inf_quantity_format_size (total_bytes);
   g_autofree char *text = g_strdup_printf ("%s of %s", done, total);
   g_autoptr (GVariant) shown = NULL;
 
-  g_variant_dict_insert (&dict, "state", "s", call->verb);
+  g_variant_dict_insert (&dict, "state", "s", verb);
   if (total_bytes > 0)
     {
       g_variant_dict_insert (&dict, "progress", "d", (double)done_bytes / (double)total_bytes);
       g_variant_dict_insert (&dict, "progress-text", "s", text);
     }
   shown = g_variant_ref_sink (g_variant_dict_end (&dict));
-  inf_progress_update (call->progress, shown);
-  inf_progress_show (call->progress);
+  inf_progress_update (progress, shown);
+  inf_progress_show (progress);
+}
+
+static void
+on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64 total_bytes,
+             gpointer user_data)
+{
+  Call *call = user_data;
+
+  inf_copy_call_show_progress (call->progress, call->verb, done_bytes, total_bytes);
 }
 
 static void
@@ -78,7 +91,7 @@ wait_for_answer (Call *call)
 /**
  * inf_copy_call:
  * @client: a connection
- * @proxy: of Files1 or Results1
+ * @proxy: of Files1, Jobs1 or Results1
  * @method: one that copies
  * @arguments: for it, with #INF_COPY_ID as the last; taken when floating
  * @shows_progress: whether to show how it gets on

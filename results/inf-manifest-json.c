@@ -140,6 +140,7 @@ add_outputs (JsonBuilder *json, const InfManifest *manifest)
       json_builder_begin_object (json);
       add_string (json, "path", output->path);
       add_content (json, output);
+      add_number (json, "modified-unix-ns", output->mtime_unix_ns);
       add_string (json, "host", id);
       json_builder_end_object (json);
     }
@@ -391,6 +392,8 @@ read_content (Reader *reader, InfManifestOutput *output)
   g_autofree char *hex = NULL;
   gint64 size_bytes;
 
+  if (!get_number (reader, "modified-unix-ns", INF_FILE_TIME_MAX_UNIX_NS, &output->mtime_unix_ns))
+    return FALSE;
   if (has_member (reader, "link"))
     {
       output->kind = INF_LISTED_LINK;

@@ -52,6 +52,7 @@ typedef struct
  * @size_bytes: its length
  * @is_executable: whether a file is a program
  * @target: (nullable): where a link leads
+ * @mtime_unix_ns: its modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
  */
 typedef struct
 {
@@ -62,6 +63,7 @@ typedef struct
   guint64 size_bytes;
   gboolean is_executable;
   char *target;
+  gint64 mtime_unix_ns;
 } InfManifestOutput;
 
 /**

@@ -161,6 +161,7 @@ inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, I
     return set_errno_error (error, "can't make the directories of", output->path);
   if (is_directory)
     {
+      inf_file_time_set (parent, ".", output->mtime_unix_ns);
       close (parent);
       return TRUE;
     }
@@ -170,12 +171,29 @@ inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, I
                     ? put_file (output, from_fd, parent, temporary, copy, error)
                     : symlinkat (output->target, parent, temporary) == 0
                           || set_errno_error (error, "can't make the link", output->path);
+  /* Some network file systems refuse to set times. The content matters more. */
+  if (ok && !inf_file_time_set (parent, temporary, output->mtime_unix_ns))
+    g_message ("cannot set the modification time of %s: %s", output->path, g_strerror (errno));
   if (ok && renameat (parent, temporary, parent, base) != 0)
     ok = set_errno_error (error, "can't write", output->path);
   if (!ok)
     unlinkat (parent, temporary, 0);
   close (parent);
   return ok;
+}
+
+/* Does nothing unless @path is a directory that is reached without a link. */
+void
+inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns)
+{
+  g_autofree char *inside = g_strconcat (path, "/", NULL);
+  const char *base;
+  int fd = open_parent (dir_fd, inside, FALSE, &base);
+
+  if (fd < 0)
+    return;
+  inf_file_time_set (fd, ".", mtime_unix_ns);
+  close (fd);
 }
 
 /* Whether @output, no file, is at its place below @dir_fd as it was made. */

@@ -26,8 +26,8 @@ static const struct
   Choose filter; /* NULL where the format compresses by itself */
 } kinds[] = {
   { ".zip", archive_write_set_format_zip, NULL },
-  { ".tar.gz", archive_write_set_format_pax_restricted, archive_write_add_filter_gzip },
-  { ".tar.zst", archive_write_set_format_pax_restricted, archive_write_add_filter_zstd },
+  { ".tar.gz", archive_write_set_format_pax, archive_write_add_filter_gzip },
+  { ".tar.zst", archive_write_set_format_pax, archive_write_add_filter_zstd },
 };
 
 typedef struct
@@ -88,6 +88,7 @@ begin_output (Archiving *archiving, const InfManifestOutput *output, GError **er
   struct archive_entry *entry = archive_entry_new ();
   g_autofree char *name = g_build_filename (archiving->manifest->job_name, output->path, NULL);
   gboolean is_plain = output->kind == INF_LISTED_FILE && !output->is_executable;
+  struct timespec mtime = inf_file_time_to_timespec (output->mtime_unix_ns);
   int status;
 
   archive_entry_set_pathname (entry, name);
@@ -96,7 +97,7 @@ begin_output (Archiving *archiving, const InfManifestOutput *output, GError **er
   archive_entry_set_size (entry, (la_int64_t)output->size_bytes);
   if (output->target)
     archive_entry_set_symlink (entry, output->target);
-  archive_entry_set_mtime (entry, (time_t)(archiving->manifest->ended_unix_us / G_USEC_PER_SEC), 0);
+  archive_entry_set_mtime (entry, mtime.tv_sec, mtime.tv_nsec);
   status = archive_write_header (archiving->archive, entry);
   archive_entry_free (entry);
   return (status == ARCHIVE_OK && !archiving->is_given_up) || set_archive_error (archiving, error);
@@ -106,7 +107,11 @@ begin_output (Archiving *archiving, const InfManifestOutput *output, GError **er
 static gboolean
 begin_entry (Archiving *archiving, const char *path, guint64 size_bytes, GError **error)
 {
-  const InfManifestOutput own = { .path = (char *)path, .size_bytes = size_bytes };
+  const InfManifestOutput own
+      = { .path = (char *)path,
+          .size_bytes = size_bytes,
+          .mtime_unix_ns
+          = MIN (archiving->manifest->ended_unix_us, INF_FILE_TIME_MAX_UNIX_NS / 1000) * 1000 };
 
   return begin_output (archiving, &own, error);
 }
@@ -155,15 +160,40 @@ write_content (Archiving *archiving, int fd, const InfManifestOutput *output, GE
   return FALSE;
 }
 
+/* Adds the directories above @path that are not above @previous, for the sake of their times. */
+static gboolean
+add_parents (Archiving *archiving, const char *path, const char *previous, GError **error)
+{
+  for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
+      InfManifestOutput directory = { .path = parent, .kind = INF_LISTED_DIRECTORY };
+      struct stat info;
+
+      if (strncmp (path, previous, strlen (parent) + 1) == 0
+          || inf_manifest_find_output (archiving->manifest, parent)
+          || fstatat (archiving->from_fd, parent, &info, AT_SYMLINK_NOFOLLOW) != 0)
+        continue;
+      directory.mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
+      if (!begin_output (archiving, &directory, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
 static gboolean
 add_outputs (Archiving *archiving, GError **error)
 {
   GPtrArray *outputs = archiving->manifest->outputs;
+  const char *previous = "";
   gboolean ok = TRUE;
 
   for (guint i = 0; ok && i < outputs->len; i++)
     {
       const InfManifestOutput *output = outputs->pdata[i];
+      if (!add_parents (archiving, output->path, previous, error))
+        return FALSE;
+      previous = output->path;
       if (output->kind != INF_LISTED_FILE)
         {
           ok = begin_output (archiving, output, error);

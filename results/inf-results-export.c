@@ -26,6 +26,7 @@ typedef struct
   struct stat existing;             /* what is at the path now; st_mode is 0 for nothing */
   const InfManifestInput *replaced; /* the input that it replaces, or NULL */
   gboolean loses_execute;
+  gboolean needs_time; /* the existing file has the same content, and only gets the new time */
 } Item;
 
 typedef struct
@@ -140,7 +141,11 @@ decide (Export *export, Item *item)
   mode_t mode = item->existing.st_mode;
 
   if (mode != 0 && is_identical (export, item))
-    return is_trusted && output->is_executable && !(mode & S_IXUSR);
+    {
+      item->needs_time = S_ISREG (mode) && !is_program (export, item)
+                         && (is_trusted || inf_output_filter_names_hidden (patterns, job_path));
+      return is_trusted && output->is_executable && !(mode & S_IXUSR);
+    }
   if (!is_trusted
       && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_hidden (patterns, job_path)))
     {
@@ -202,6 +207,7 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
       InfManifestOutput *backup = g_new0 (InfManifestOutput, 1);
       backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
       backup->size_bytes = item->replaced->size_bytes;
+      backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
       memcpy (backup->sha256, item->replaced->sha256, sizeof backup->sha256);
       g_ptr_array_add (paths, backup->path);
       g_ptr_array_add (backups, backup);
@@ -256,6 +262,49 @@ move_into_place (Export *export, Item *item, int staging_fd)
       if (!export->report->error)
         export->report->error = g_steal_pointer (&error);
     }
+}
+
+/* Returns: (transfer full): the set of directories that writing @items will create */
+static GHashTable *
+list_new_directories (Export *export, GPtrArray *items)
+{
+  GHashTable *directories = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  struct stat info;
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const char *path = ((const Item *)items->pdata[i])->output.path;
+
+      for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+        {
+          g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
+          if (!g_hash_table_contains (directories, parent)
+              && fstatat (export->to_fd, parent, &info, AT_SYMLINK_NOFOLLOW) != 0)
+            g_hash_table_add (directories, g_steal_pointer (&parent));
+        }
+    }
+  return directories;
+}
+
+/* Sets the modification times that writing the files didn't set. */
+static void
+set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directories)
+{
+  GHashTableIter iter;
+  gpointer path;
+  struct stat info;
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const Item *item = items->pdata[i];
+      if (item->needs_time && !has_changed (export, item))
+        inf_file_time_set (export->to_fd, item->output.path, item->output.mtime_unix_ns);
+    }
+  g_hash_table_iter_init (&iter, new_directories);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    if (fstatat (export->from_fd, path, &info, AT_SYMLINK_NOFOLLOW) == 0)
+      inf_result_file_set_directory_time (export->to_fd, path,
+                                          inf_file_time_from_timespec (&info.st_mtim));
 }
 
 /* No file appears before all are verified and on disk, in a staging directory next to them. */
@@ -392,9 +441,12 @@ run_export (Export *export, const char *const *outputs, GError **error)
       g_ptr_array_add (to_write, item);
       inf_copy_expect (export->copy, item->output.size_bytes);
     }
+  g_autoptr (GHashTable) new_directories = list_new_directories (export, to_write);
   /* A comparison that was cancelled looks like a conflict. */
   gboolean ok = inf_copy_advance (export->copy, 0, error)
                 && (to_write->len == 0 || write_items (export, to_write, error));
+  if (ok)
+    set_remaining_times (export, items, new_directories);
   close (export->to_fd);
   if (!ok && export->is_new)
     g_rmdir (report->directory);

@@ -198,6 +198,7 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
     .size_bytes = file->object.size_bytes,
     .is_executable = (file->mode & 0111) != 0,
     .target = file->target,
+    .mtime_unix_ns = file->mtime_unix_ns,
   };
   memcpy (output.sha256, file->object.sha256, sizeof output.sha256);
   int dir_fd = inf_results_open_folder (results, name, error);
@@ -213,9 +214,32 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
   InfManifestOutput *added
       = inf_manifest_add_output (manifest, place, &host->peer_id, output.sha256, output.size_bytes);
   added->kind = output.kind;
+  added->mtime_unix_ns = output.mtime_unix_ns;
   added->is_executable = output.is_executable;
   added->target = g_strdup (output.target);
   return TRUE;
+}
+
+/**
+ * inf_results_set_parent_times:
+ * @name: a job's name, after its last output was added
+ * @outputs: of one host
+ *
+ * Gives the directories that contain outputs the modification times that they had on the host.
+ */
+void
+inf_results_set_parent_times (InfResults *results, const char *name, const InfFileList *outputs)
+{
+  int dir_fd = inf_results_open_folder (results, name, NULL);
+  GHashTableIter iter;
+  gpointer path, mtime_unix_ns;
+
+  if (dir_fd < 0)
+    return;
+  g_hash_table_iter_init (&iter, outputs->parent_times);
+  while (g_hash_table_iter_next (&iter, &path, &mtime_unix_ns))
+    inf_result_file_set_directory_time (dir_fd, path, *(gint64 *)mtime_unix_ns);
+  close (dir_fd);
 }
 
 static gboolean

@@ -54,6 +54,8 @@ gboolean inf_results_add (InfResults *results, const char *name, InfManifest *ma
                           GError **error);
 gboolean inf_results_add_log (InfResults *results, const char *name, const char *path,
                               GError **error);
+void inf_results_set_parent_times (InfResults *results, const char *name,
+                                   const InfFileList *outputs);
 gboolean inf_results_finish (InfResults *results, const char *name, const InfManifest *manifest,
                              GError **error);
 

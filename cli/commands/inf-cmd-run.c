@@ -1,5 +1,6 @@
 #include "client/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-copy-call.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
@@ -374,9 +375,16 @@ run_submit (char **arguments, GError **error)
   if (!spec)
     return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
   jobs = inf_client_get_jobs (client, error);
-  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, error)
-      || !inf_dbus_jobs1_call_submit_sync (jobs, spec, &id, NULL, error))
+  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, error))
     return INF_EXIT_FAILURE;
+  g_autoptr (GVariant) reply
+      = inf_copy_call (client, jobs, "Submit", g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+                       !inf_list_options.is_quiet, error);
+  if (!reply)
+    return INF_EXIT_FAILURE;
+  g_variant_get_child (reply, 0, "s", &id);
+  if (!inf_list_options.is_quiet)
+    inf_job_report_skipped (reply);
   if (!inf_list_options.is_json)
     {
       line = g_strconcat (id, "\n", NULL);

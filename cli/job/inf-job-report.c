@@ -1,6 +1,7 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-quantity.h"
+#include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 
 #include <string.h>
@@ -326,4 +327,27 @@ inf_job_report_costs (GVariant *job)
       g_variant_builder_add_parsed (&builder, "{'host': <%s>, 'spent': <%t>}", host, ucredits);
     }
   return g_variant_ref_sink (g_variant_builder_end (&builder));
+}
+
+/**
+ * inf_job_report_skipped:
+ * @reply: of Jobs1.Submit
+ *
+ * Prints a message that names the inputs that are not sent, if there are any.
+ */
+void
+inf_job_report_skipped (GVariant *reply)
+{
+  const guint max_named = 10;
+  g_autofree const char **paths = NULL;
+  g_autoptr (GString) text = g_string_new (NULL);
+  guint n_skipped, n_named;
+
+  g_variant_get (reply, "(&s^a&su)", NULL, &paths, &n_skipped);
+  for (n_named = 0; paths[n_named] && n_named < max_named; n_named++)
+    g_string_append_printf (text, "%s%s", n_named > 0 ? ", " : "", paths[n_named]);
+  if (n_skipped > n_named)
+    g_string_append_printf (text, " and %u more", n_skipped - n_named);
+  if (n_skipped > 0)
+    inf_terminal_message ("Skipped %s (to send a skipped path, name it with --input).", text->str);
 }

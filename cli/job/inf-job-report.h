@@ -17,5 +17,6 @@ GVariant *inf_job_report_costs (GVariant *job);
 
 extern const InfColumn inf_job_step_columns[];
 extern const InfColumn inf_job_cost_columns[];
+void inf_job_report_skipped (GVariant *reply);
 
 G_END_DECLS

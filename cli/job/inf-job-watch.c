@@ -1,7 +1,8 @@
 #include "cli/job/inf-job-watch.h"
 
 #include "cli/job/inf-log-output.h"
-#include "cli/inf-progress.h"
+#include "cli/inf-copy-call.h"
+#include "cli/job/inf-job-report.h"
 #include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
@@ -391,35 +392,48 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfJobWatch *watch = user_data;
   GError *error = NULL;
+  g_autoptr (GVariant) reply
+      = g_dbus_proxy_call_with_unix_fd_list_finish (G_DBUS_PROXY (source), NULL, result, &error);
 
   watch->n_pending--;
-  if (!inf_dbus_jobs1_call_submit_finish (watch->jobs, &watch->id, result, &error))
-    end_with_call_error (watch, error);
+  if (!reply)
+    {
+      end_with_call_error (watch, error);
+      return;
+    }
+  g_variant_get_child (reply, 0, "s", &watch->id);
+  if (!watch->progress)
+    return;
+  inf_progress_hide (watch->progress);
+  inf_job_report_skipped (reply);
 }
 
 static void
-on_submitted_with_input (GObject *source, GAsyncResult *result, gpointer user_data)
+on_copy_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64 total_bytes,
+                  gpointer user_data)
 {
   InfJobWatch *watch = user_data;
-  GError *error = NULL;
 
-  watch->n_pending--;
-  if (!inf_dbus_jobs1_call_submit_with_input_finish (watch->jobs, &watch->id, NULL, result, &error))
-    end_with_call_error (watch, error);
+  if (watch->progress && !watch->signal)
+    inf_copy_call_show_progress (watch->progress, "copying", done_bytes, total_bytes);
 }
 
+/* The call has no timeout, because the node copies the inputs before it replies. */
 static gboolean
-submit_with_input (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
+send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
 {
-  g_autoptr (GUnixFDList) fds = g_unix_fd_list_new ();
-  int place = g_unix_fd_list_append (fds, inf_run_input_get_fd (input), error);
+  g_autoptr (GUnixFDList) fds = input ? g_unix_fd_list_new () : NULL;
+  int place = input ? g_unix_fd_list_append (fds, inf_run_input_get_fd (input), error) : 0;
 
   if (place < 0)
     return FALSE;
   watch->n_pending++;
-  inf_dbus_jobs1_call_submit_with_input (watch->jobs, spec, g_variant_new_handle (place),
-                                         !inf_run_input_is_typed (input), fds, watch->cancellable,
-                                         on_submitted_with_input, watch);
+  g_dbus_proxy_call_with_unix_fd_list (
+      G_DBUS_PROXY (watch->jobs), input ? "SubmitWithInput" : "Submit",
+      input
+          ? g_variant_new ("(@a{sv}hbs)", spec, place, !inf_run_input_is_typed (input), INF_COPY_ID)
+          : g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+      G_DBUS_CALL_FLAGS_NONE, G_MAXINT, fds, watch->cancellable, on_submitted, watch);
   return TRUE;
 }
 
@@ -447,23 +461,28 @@ report_error (InfJobWatch *watch, GError **error)
  * @input: (nullable): what its program reads
  * @error: what infinityd says against it
  *
- * Submits a job and watches it. A signal that comes meanwhile cancels the job as soon as it has an
- * id.
+ * Submits a job and watches it. A signal that comes meanwhile cancels the copying of its inputs,
+ * or the job as soon as it has an id.
  *
  * Returns: whether it is submitted
  */
 gboolean
 inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
 {
-  if (input && !submit_with_input (watch, spec, input, error))
+  InfDBusCopies1 *copies = inf_client_get_copies (watch->client, error);
+  gboolean is_copy_cancelled = FALSE;
+
+  if (!copies || !send_submission (watch, spec, input, error))
     return FALSE;
-  if (!input)
-    {
-      watch->n_pending++;
-      inf_dbus_jobs1_call_submit (watch->jobs, spec, watch->cancellable, on_submitted, watch);
-    }
+  gulong handler = g_signal_connect (copies, "progress", G_CALLBACK (on_copy_progress), watch);
   while (!watch->id && !watch->is_over)
-    g_main_context_iteration (NULL, TRUE);
+    {
+      if (watch->signal && !is_copy_cancelled)
+        inf_dbus_copies1_call_cancel (copies, INF_COPY_ID, NULL, NULL, NULL);
+      is_copy_cancelled = watch->signal != 0;
+      g_main_context_iteration (NULL, TRUE);
+    }
+  g_signal_handler_disconnect (copies, handler);
   if (!watch->id)
     {
       if (!watch->error)

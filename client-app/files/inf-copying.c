@@ -125,7 +125,7 @@ on_answer (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_copying_begin:
  * @self: what has not begun yet
- * @proxy: of Files1 or Results1
+ * @proxy: of Files1, Jobs1 or Results1
  * @method: what copies
  * @arguments: for it, with the id as the last; taken when floating
  * @done: called once, when it has ended

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-job-actions.h"
 
+#include "client-app/submit/inf-submit-call.h"
 #include "widgets/inf-question.h"
 
 #include <adwaita.h>
@@ -201,16 +202,22 @@ inf_job_actions_keep (InfClientModel *model, InfJobItem *item)
 }
 
 static void
-on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (Request) request = user_data;
   g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
-  g_autoptr (GError) error = NULL;
-  g_autofree char *id = NULL;
+  const char *id = inf_submit_call_report (request->model, reply, error);
 
-  inf_dbus_jobs1_call_submit_finish (INF_DBUS_JOBS1 (source), &id, result, &error);
-  if (report_outcome (request, error) && origin)
+  if (id && origin)
     gtk_widget_activate_action (origin, "win.show-job", "s", id);
+}
+
+/* The first report of progress means that the job won't appear at once. */
+static void
+on_copy_progress (InfCopying *copying, InfClientModel *model)
+{
+  g_signal_handlers_disconnect_by_func (copying, on_copy_progress, model);
+  inf_client_model_say (model, _ ("Copying input files"));
 }
 
 static void
@@ -221,13 +228,12 @@ on_spec_to_submit (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
-  if (report_outcome (request, error))
-    {
-      GCancellable *cancellable = inf_client_model_get_cancellable (request->model);
-
-      inf_dbus_jobs1_call_submit (INF_DBUS_JOBS1 (source), spec, cancellable, on_submitted,
-                                  g_steal_pointer (&request));
-    }
+  if (!report_outcome (request, error) || !get_jobs (request))
+    return;
+  InfClientModel *model = request->model;
+  g_autoptr (InfCopying) copying
+      = inf_submit_call_begin (model, spec, on_submitted, g_steal_pointer (&request));
+  g_signal_connect_object (copying, "changed", G_CALLBACK (on_copy_progress), model, 0);
 }
 
 static void

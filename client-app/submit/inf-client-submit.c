@@ -1,9 +1,11 @@
 #include "client-app/submit/inf-client-submit.h"
 
 #include "client-app/submit/inf-plan-watch.h"
+#include "client-app/submit/inf-submit-call.h"
 #include "client-app/submit/inf-submit-form.h"
 #include "common/inf-job-file.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-phrases.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -37,8 +39,8 @@ struct _InfClientSubmit
   InfPlanWatch *plan;    /* NULL until there is a model */
   GCancellable *loading; /* of what there is to run */
   guint n_peers;
-  GVariant *pending; /* a specification that waits for the tasks */
-  gboolean is_submitting;
+  GVariant *pending;      /* a specification that waits for the tasks */
+  InfCopying *submitting; /* NULL unless a job is being submitted */
 };
 
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
@@ -53,7 +55,7 @@ has_form (InfClientSubmit *self)
 static void
 refresh_plan (InfClientSubmit *self)
 {
-  if (!self->is_submitting)
+  if (!self->submitting)
     inf_plan_watch_refresh (self->plan);
 }
 
@@ -227,7 +229,9 @@ on_remedy (InfClientSubmit *self)
   const char *value;
   const char *field = inf_plan_watch_get_remedy (self->plan, &value);
 
-  if (!field)
+  if (self->submitting)
+    inf_copying_cancel (self->submitting);
+  if (self->submitting || !field)
     return;
   if (!*field)
     {
@@ -416,7 +420,7 @@ inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSett
 gboolean
 inf_client_submit_can_run (InfClientSubmit *self)
 {
-  return self->plan && inf_plan_watch_can_run (self->plan) && !self->is_submitting;
+  return self->plan && inf_plan_watch_can_run (self->plan) && !self->submitting;
 }
 
 /**
@@ -437,21 +441,31 @@ inf_client_submit_take_spec (InfClientSubmit *self, GVariant *spec)
 }
 
 static void
-on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfClientSubmit) self = user_data;
-  g_autoptr (GError) error = NULL;
-  g_autofree char *id = NULL;
 
-  inf_dbus_jobs1_call_submit_finish (INF_DBUS_JOBS1 (source), &id, result, &error);
-  self->is_submitting = FALSE;
+  g_signal_handlers_disconnect_by_data (copying, self);
+  g_clear_object (&self->submitting);
   if (!self->model)
     return;
-  if (error)
-    inf_client_model_report (self->model, error);
-  else
+  const char *id = inf_submit_call_report (self->model, reply, error);
+  if (id)
     gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
   check_and_plan (self);
+}
+
+static void
+on_copy_progress (InfCopying *copying, InfClientSubmit *self)
+{
+  g_autofree char *done = inf_phrase_size (inf_copying_get_done_bytes (copying));
+  g_autofree char *total = inf_phrase_size (inf_copying_get_total_bytes (copying));
+  g_autofree char *amount = g_strdup_printf (_ ("%s of %s"), done, total);
+
+  if (!self->model)
+    return;
+  inf_plan_bar_show_trouble (self->bar, _ ("Copying input files"), amount, _ ("Cancel"));
+  inf_plan_bar_set_busy (self->bar, TRUE);
 }
 
 /**
@@ -469,12 +483,11 @@ inf_client_submit_run (InfClientSubmit *self)
     return;
   remember_job (self);
   inf_plan_watch_stop (self->plan);
-  self->is_submitting = TRUE;
+  self->submitting = inf_submit_call_begin (self->model, inf_plan_watch_get_spec (self->plan),
+                                            on_submitted, g_object_ref (self));
+  g_signal_connect (self->submitting, "changed", G_CALLBACK (on_copy_progress), self);
   inf_plan_bar_set_busy (self->bar, TRUE);
   g_signal_emit_by_name (self, "changed");
-  inf_dbus_jobs1_call_submit (jobs, inf_plan_watch_get_spec (self->plan),
-                              inf_client_model_get_cancellable (self->model), on_submitted,
-                              g_object_ref (self));
 }
 
 /**

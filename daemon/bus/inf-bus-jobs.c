@@ -56,43 +56,77 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
                                                    "the disk does not take the job");
 }
 
-/* A job that somebody was told of is there after a power cut. */
-static void
-return_submitted (GDBusMethodInvocation *invocation, InfJob *job)
+typedef struct
 {
-  GVariant *reply = g_variant_ref_sink (g_variant_new ("(s)", inf_job_get_id_text (job)));
+  InfNode *node;
+  GDBusMethodInvocation *invocation;
+  InfCopy *copy;
+  gulong closed_handler;
+} Submission;
 
+/* A job is reported only when it would survive a power cut. */
+static void
+on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Submission *submission = user_data;
+  g_autoptr (InfNode) node = submission->node;
+  GDBusMethodInvocation *invocation = submission->invocation;
+  GError *error = NULL;
+  g_autoptr (GPtrArray) skipped = NULL;
+  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
+
+  g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (invocation),
+                               submission->closed_handler);
+  inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
+  if (!job)
+    {
+      g_dbus_method_invocation_take_error (invocation, error);
+      return;
+    }
+  GVariant *reply = g_variant_ref_sink (g_variant_new (
+      "(s@asu)", inf_job_get_id_text (job), inf_view_describe_skipped (skipped), skipped->len));
   g_object_set_data_full (G_OBJECT (invocation), "reply", reply, (GDestroyNotify)g_variant_unref);
   inf_db_when_saved (on_submission_saved, invocation);
 }
 
+/* @in: (nullable) (transfer full) */
 static void
-submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJobStdin *in)
+submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJobStdin *in,
+        const char *copy_id)
 {
-  GError *error = NULL;
-  g_autoptr (InfJob) job = inf_job_queue_submit (inf_node_get_jobs (node), spec, in, &error);
+  g_autoptr (InfJobStdin) owned = in;
+  InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
 
-  if (job)
-    return_submitted (invocation, job);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
+  if (!copy)
+    return;
+  Submission *submission = g_new0 (Submission, 1);
+  submission->node = g_object_ref (node);
+  submission->invocation = invocation;
+  submission->copy = copy;
+  /* Otherwise a client that was killed would leave a job that costs credits and that nobody knows.
+   */
+  submission->closed_handler
+      = g_signal_connect_swapped (g_dbus_method_invocation_get_connection (invocation), "closed",
+                                  G_CALLBACK (inf_copy_cancel), copy);
+  inf_job_queue_submit_async (inf_node_get_jobs (node), spec, g_steal_pointer (&owned), copy,
+                              on_submitted, submission);
 }
 
 static gboolean
 handle_submit (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVariant *dictionary,
-               InfNode *node)
+               const char *copy_id, InfNode *node)
 {
   g_autoptr (InfJobSpec) spec = take_spec (node, invocation, dictionary);
 
   if (spec)
-    submit (invocation, node, spec, NULL);
+    submit (invocation, node, spec, NULL, copy_id);
   return TRUE;
 }
 
 static gboolean
 handle_submit_with_input (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation,
                           GUnixFDList *fds, GVariant *dictionary, GVariant *place,
-                          gboolean is_needed, InfNode *node)
+                          gboolean is_needed, const char *copy_id, InfNode *node)
 {
   g_autoptr (InfJobSpec) spec = take_spec (node, invocation, dictionary);
   int index = g_variant_get_handle (place);
@@ -113,7 +147,7 @@ handle_submit_with_input (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocat
       return TRUE;
     }
   spec->needs_stdin = is_needed;
-  submit (invocation, node, spec, inf_job_stdin_new (fd));
+  submit (invocation, node, spec, inf_job_stdin_new (fd), copy_id);
   return TRUE;
 }
 

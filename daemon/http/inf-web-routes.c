@@ -138,8 +138,8 @@ answer_job (InfHttpCall *call, gpointer web)
   answer_value (call, job ? inf_view_describe_job (node_of (web), job) : NULL, error);
 }
 
-static InfJob *
-submit (InfHttpCall *call, InfNode *node, GError **error)
+static InfJobSpec *
+read_spec (InfHttpCall *call, InfNode *node, GError **error)
 {
   JsonObject *object = inf_http_call_get_object (call);
   gsize size_bytes;
@@ -147,17 +147,17 @@ submit (InfHttpCall *call, InfNode *node, GError **error)
   g_autoptr (GVariant) dictionary
       = object ? inf_http_body_read_job (object, error)
                : inf_job_file_parse (text ? text : "", size_bytes, "/", error);
-  g_autoptr (InfJobSpec) spec
-      = dictionary && inf_node_ensure_grid (node, error)
-            ? inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), error)
-            : NULL;
 
-  return spec ? inf_job_queue_submit (inf_node_get_jobs (node), spec, NULL, error) : NULL;
+  return dictionary && inf_node_ensure_grid (node, error)
+             ? inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), error)
+             : NULL;
 }
 
 typedef struct
 {
   InfHttpCall *call;
+  InfNode *node;
+  InfCopy *copy;
   GVariant *job;
 } Submission;
 
@@ -175,24 +175,51 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
         g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "the disk does not take the job"));
 }
 
-/* A job that somebody was told of is there after a power cut. */
+/* A job is reported only when it would survive a power cut. */
+static void
+on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Submission *submission = user_data;
+  g_autoptr (InfNode) node = submission->node;
+  GError *error = NULL;
+  g_autoptr (GPtrArray) skipped = NULL;
+  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
+
+  inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
+  if (!job)
+    {
+      inf_http_call_answer_error (submission->call, error);
+      return;
+    }
+  g_autofree char *location = g_strconcat ("/api/jobs/", inf_job_get_id_text (job), NULL);
+  g_autoptr (GVariant) described = g_variant_ref_sink (inf_view_describe_job (node, job));
+  g_auto (GVariantDict) reply = G_VARIANT_DICT_INIT (described);
+  g_variant_dict_insert_value (&reply, "skipped", inf_view_describe_skipped (skipped));
+  g_variant_dict_insert (&reply, "skipped-count", "u", skipped->len);
+  inf_http_call_set_header (submission->call, "Location", location);
+  submission->job = g_variant_ref_sink (g_variant_dict_end (&reply));
+  inf_db_when_saved (on_submission_saved, g_steal_pointer (&submission));
+}
+
 static void
 answer_submission (InfHttpCall *call, gpointer web)
 {
+  InfNode *node = node_of (web);
   GError *error = NULL;
-  g_autoptr (InfJob) job = submit (call, node_of (web), &error);
+  g_autoptr (InfJobSpec) spec = read_spec (call, node, &error);
+  InfCopy *copy
+      = spec ? inf_copy_tracker_begin (inf_node_get_copies (node), NULL, "", &error) : NULL;
 
-  if (!job)
+  if (!copy)
     {
       inf_http_call_answer_error (call, error);
       return;
     }
-  g_autofree char *location = g_strconcat ("/api/jobs/", inf_job_get_id_text (job), NULL);
-  inf_http_call_set_header (call, "Location", location);
   Submission *submission = g_new0 (Submission, 1);
   submission->call = call;
-  submission->job = g_variant_ref_sink (inf_view_describe_job (node_of (web), job));
-  inf_db_when_saved (on_submission_saved, submission);
+  submission->node = g_object_ref (node);
+  submission->copy = copy;
+  inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, copy, on_submitted, submission);
 }
 
 static void

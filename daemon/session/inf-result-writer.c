@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-output-filter.h"
+#include "grid/submit/inf-job-snapshot.h"
 #include "results/inf-result-notice.h"
 
 #include <gio/gunixinputstream.h>
@@ -20,6 +21,8 @@ struct _InfResultWriter
   InfDht *table; /* NULL while the node is not connected */
   /* a job's id text → InfStorePins: what results that are still to be written need */
   GHashTable *pins;
+  /* the same for the snapshots of jobs that have not ended */
+  GHashTable *input_pins;
 };
 
 static void
@@ -56,6 +59,28 @@ pin_earlier (InfResultWriter *self, const InfJobPart *part)
     g_warning ("what a host brought home for job %s: %s", part->job_id, error->message);
 }
 
+/* A job whose snapshot is lost fails when it is staged, and says so. */
+static void
+pin_earlier_inputs (InfResultWriter *self)
+{
+  g_autoptr (GError) error = NULL;
+  g_auto (GStrv) ids = inf_job_store_list_unfinished (self->job_store, &error);
+
+  if (!ids)
+    g_warning ("cannot list the unfinished jobs: %s", error->message);
+  for (char **id = ids; id && *id; id++)
+    {
+      g_autoptr (GBytes) bytes = inf_job_store_get_inputs (self->job_store, *id, NULL);
+      g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
+
+      if (!snapshot)
+        continue;
+      InfStorePins *pins = inf_store_pins_new (self->store);
+      inf_job_snapshot_pin (snapshot, pins);
+      g_hash_table_insert (self->input_pins, g_strdup (*id), pins);
+    }
+}
+
 /**
  * inf_result_writer_new:
  * @results: (transfer none): where results go
@@ -76,6 +101,9 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   writer->job_store = inf_job_store_ref (job_store);
   writer->pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
                                         (GDestroyNotify)inf_store_pins_free);
+  writer->input_pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                              (GDestroyNotify)inf_store_pins_free);
+  pin_earlier_inputs (writer);
   g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
   if (!parts)
     g_warning ("what hosts brought home can't be read: %s", error->message);
@@ -84,22 +112,30 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   return writer;
 }
 
-/* What results still need is there when this node is started again. */
+/* The objects are still there when this node is started again. */
 static void
-clear (gpointer data)
+leave_pins (GHashTable *table)
 {
-  InfResultWriter *writer = data;
   GHashTableIter iter;
   gpointer job_id, pins;
 
-  g_hash_table_iter_init (&iter, writer->pins);
+  g_hash_table_iter_init (&iter, table);
   while (g_hash_table_iter_next (&iter, &job_id, &pins))
     {
       g_hash_table_iter_steal (&iter);
       inf_store_pins_leave (pins);
       g_free (job_id);
     }
-  g_hash_table_unref (writer->pins);
+  g_hash_table_unref (table);
+}
+
+static void
+clear (gpointer data)
+{
+  InfResultWriter *writer = data;
+
+  leave_pins (writer->pins);
+  leave_pins (writer->input_pins);
   inf_results_unref (writer->results);
   inf_store_unref (writer->store);
   inf_job_store_unref (writer->job_store);
@@ -133,6 +169,19 @@ part_of (GPtrArray *parts, const InfPeerId *host)
     if (inf_peer_id_equal (&((InfJobPart *)parts->pdata[i])->host, host))
       return parts->pdata[i];
   return NULL;
+}
+
+static void
+hold_inputs (InfJob *job, InfStorePins *pins, gpointer writer)
+{
+  g_hash_table_insert (((InfResultWriter *)writer)->input_pins,
+                       g_strdup (inf_job_get_id_text (job)), pins);
+}
+
+static void
+release_inputs (InfJob *job, gpointer writer)
+{
+  g_hash_table_remove (((InfResultWriter *)writer)->input_pins, inf_job_get_id_text (job));
 }
 
 static gboolean
@@ -200,7 +249,7 @@ typedef struct
   InfResults *results;
   InfStore *store;
   InfManifest *manifest;
-  GBytes *inputs;     /* an encoded InfFileList; NULL if it was lost */
+  GBytes *inputs;     /* an encoded InfJobSnapshot; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart, of the last attempt */
   GPtrArray *earlier; /* the same of those before; their hosts come last in the manifest */
   GHashTable *rounds; /* a path → the latest round that left something there */
@@ -257,16 +306,18 @@ add_output (Writing *writing, const InfManifestHost *host, const InfListedFile *
   return added;
 }
 
+/* @lists: (element-type InfFileList): receives the decoded outputs */
 static gboolean
-add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part, GError **error)
+add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part,
+             GPtrArray *lists, GError **error)
 {
   InfManifest *manifest = writing->manifest;
   g_autoptr (InfFileList) downloaded = inf_file_list_decode (part->outputs, error);
 
   if (!downloaded)
     return FALSE;
-  g_autoptr (InfFileList) outputs
-      = inf_output_filter_apply (writing->spec, downloaded, writing->has_match);
+  InfFileList *outputs = inf_output_filter_apply (writing->spec, downloaded, writing->has_match);
+  g_ptr_array_add (lists, outputs);
   for (guint i = 0; i < outputs->missing->len; i++)
     {
       const InfMissingFile *file = outputs->missing->pdata[i];
@@ -308,15 +359,15 @@ is_written (Writing *writing)
 static void
 add_inputs (Writing *writing)
 {
-  g_autoptr (InfFileList) inputs
-      = writing->inputs ? inf_file_list_decode (writing->inputs, NULL) : NULL;
+  g_autoptr (InfJobSnapshot) snapshot
+      = writing->inputs ? inf_job_snapshot_decode (writing->inputs, NULL) : NULL;
+  const InfFileList *inputs = snapshot ? snapshot->files : NULL;
 
   for (guint i = 0; inputs && i < inputs->files->len; i++)
     {
       const InfListedFile *file = inputs->files->pdata[i];
 
-      if (file->kind == INF_LISTED_FILE
-          && g_strcmp0 (file->path, writing->manifest->program_path) != 0)
+      if (file->kind == INF_LISTED_FILE)
         inf_manifest_add_input (writing->manifest, file->path, file->object.sha256,
                                 file->object.size_bytes);
     }
@@ -341,6 +392,8 @@ fill_result (Writing *writing, GError **error)
 {
   InfManifest *manifest = writing->manifest;
   guint n_last = manifest->hosts->len - writing->earlier->len;
+  g_autoptr (GPtrArray) lists
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
   add_inputs (writing);
   writing->has_match = has_match (writing);
@@ -349,9 +402,12 @@ fill_result (Writing *writing, GError **error)
       const InfManifestHost *host = manifest->hosts->pdata[i];
       const InfJobPart *part = i < n_last ? part_of (writing->parts, &host->peer_id)
                                           : writing->earlier->pdata[i - n_last];
-      if (part && !add_outputs (writing, host, part, error))
+      if (part && !add_outputs (writing, host, part, lists, error))
         return FALSE;
     }
+  /* in reverse, so that the first host of the last attempt decides */
+  for (guint i = lists->len; i-- > 0;)
+    inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
   if (writing->log
       && !inf_results_add_log (writing->results, manifest->job_name, writing->log, error))
     return FALSE;
@@ -598,9 +654,13 @@ has_result (const char *name, gpointer user_data)
 InfJobKeeper
 inf_result_writer_get_keeper (InfResultWriter *writer)
 {
-  return (InfJobKeeper){
-    .has = has, .take = take_outputs, .keep = keep, .has_result = has_result, .user_data = writer
-  };
+  return (InfJobKeeper){ .hold_inputs = hold_inputs,
+                         .release_inputs = release_inputs,
+                         .has = has,
+                         .take = take_outputs,
+                         .keep = keep,
+                         .has_result = has_result,
+                         .user_data = writer };
 }
 
 /**

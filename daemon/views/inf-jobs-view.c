@@ -130,6 +130,18 @@ inf_view_describe_job (InfNode *node, InfJob *job)
 }
 
 /**
+ * inf_view_describe_skipped:
+ * @skipped: (element-type utf8): the inputs that a submission left out
+ *
+ * Returns: (transfer floating): the first 100 of them, `as`
+ */
+GVariant *
+inf_view_describe_skipped (GPtrArray *skipped)
+{
+  return g_variant_new_strv ((const char *const *)skipped->pdata, MIN (skipped->len, 100));
+}
+
+/**
  * inf_view_describe_plan:
  * @plan: what submitting @spec would do
  *

@@ -1,6 +1,13 @@
 #include "discovery/files/inf-store-pins.h"
 
+#include "common/inf-error.h"
 #include "discovery/files/inf-store-private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#define MAX_SYNCED_ALONE 16
 
 struct _InfStorePins
 {
@@ -82,6 +89,34 @@ void
 inf_store_pins_take (InfStorePins *pins, const InfObjectId *id)
 {
   g_array_append_val (pins->ids, *id);
+}
+
+/**
+ * inf_store_pins_sync:
+ * @pins: objects that are all here
+ * @error: #INF_ERROR_FAILED
+ *
+ * Blocks until they are on disk. Many objects take one sync of the whole file system.
+ */
+gboolean
+inf_store_pins_sync (InfStorePins *pins, GError **error)
+{
+  if (pins->ids->len <= MAX_SYNCED_ALONE)
+    {
+      for (guint i = 0; i < pins->ids->len; i++)
+        if (!inf_store_make_lasting (pins->store, &g_array_index (pins->ids, InfObjectId, i),
+                                     error))
+          return FALSE;
+      return TRUE;
+    }
+  int fd = open (pins->store->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  gboolean is_synced = fd >= 0 && syncfs (fd) == 0;
+  if (!is_synced)
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", pins->store->dir,
+                 g_strerror (errno));
+  if (fd >= 0)
+    close (fd);
+  return is_synced;
 }
 
 /**

@@ -496,10 +496,16 @@ hash_and_adopt (InfStore *store, char *path, int from_fd, int to_fd, InfCopy *co
   return TRUE;
 }
 
-/* Where the file system can (Btrfs, XFS), the copy shares the file's blocks. */
-static gboolean
-add_copy (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id, guint64 *ret_size_bytes,
-          GError **error)
+/**
+ * inf_store_add_fd:
+ * @fd: a regular file, read from its beginning
+ *
+ * As inf_store_add_file(), but the caller announces the size to @copy. Where the file system can
+ * (Btrfs, XFS), the copy shares the file's blocks.
+ */
+gboolean
+inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
+                  guint64 *ret_size_bytes, GError **error)
 {
   char *path = NULL;
   int to = inf_store_create_temporary (store, &path, error);
@@ -577,7 +583,7 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
   g_autofree char *path = make_temporary_path (store);
 
   if (fchmod (fd, 0400) != 0 || linkat (AT_FDCWD, file, AT_FDCWD, path, AT_SYMLINK_FOLLOW) != 0)
-    return add_copy (store, fd, copy, ret_id, ret_size_bytes, error);
+    return inf_store_add_fd (store, fd, copy, ret_id, ret_size_bytes, error);
   return hash_and_adopt (store, g_steal_pointer (&path), fd, -1, copy, ret_id, ret_size_bytes,
                          error);
 }
@@ -640,7 +646,7 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
       return FALSE;
     }
   inf_copy_expect (copy, (guint64)info.st_size);
-  gboolean added = add_copy (store, fd, copy, ret_id, ret_size_bytes, error);
+  gboolean added = inf_store_add_fd (store, fd, copy, ret_id, ret_size_bytes, error);
   close (fd);
   if (!added)
     g_prefix_error (error, "%s: ", path);

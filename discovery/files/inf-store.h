@@ -65,6 +65,8 @@ void inf_store_unref (InfStore *store);
 gboolean inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectId *ret_id,
                              guint64 *ret_size_bytes, GError **error);
 
+gboolean inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
+                           guint64 *ret_size_bytes, GError **error);
 gboolean inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError **error);
 gboolean inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
                                guint64 *ret_size_bytes, GError **error);

@@ -32,6 +32,12 @@
 #define COPIED_BYTES_PER_US 100
 #define MAX_PATIENCE_US (5 * G_USEC_PER_SEC)
 
+typedef struct
+{
+  const InfListedFile *file;
+  gint64 mtime_unix_ns; /* as this file system has rounded it */
+} Staged;
+
 struct _InfLeaseDir
 {
   char *path;
@@ -39,7 +45,7 @@ struct _InfLeaseDir
   char *program_path;   /* NULL before it is filled, and for installed programs */
   InfFileList *files;   /* as staged; NULL before */
   InfFileList *program; /* the same of an own program */
-  GHashTable *staged;   /* path → InfListedFile of both */
+  GHashTable *staged;   /* path → Staged, of both */
 };
 
 /**
@@ -65,7 +71,7 @@ inf_lease_dir_new (const char *path, GError **error)
   dir->path = g_strdup (path);
   dir->job_path = g_steal_pointer (&job_path);
   dir->program = inf_file_list_new ();
-  dir->staged = g_hash_table_new (g_str_hash, g_str_equal);
+  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_free);
   return dir;
 }
 
@@ -159,14 +165,39 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
 {
   g_autofree char *path = g_build_filename (dir->job_path, file->path, NULL);
   g_autofree char *parent = g_path_get_dirname (path);
+  struct stat info;
 
-  g_hash_table_insert (dir->staged, file->path, (gpointer)file);
-  if (g_mkdir_with_parents (file->kind == INF_LISTED_DIRECTORY ? path : parent, 0755) != 0)
+  if (g_mkdir_with_parents (file->kind == INF_LISTED_DIRECTORY ? path : parent, 0755) != 0
+      || (file->kind == INF_LISTED_LINK && symlink (file->target, path) != 0))
     return set_place_error (file, error);
-  if (file->kind == INF_LISTED_LINK)
-    return symlink (file->target, path) == 0 || set_place_error (file, error);
-  return file->kind == INF_LISTED_DIRECTORY
-         || place_object (store, &file->object, path, file->mode | 0400, copy, error);
+  if (file->kind == INF_LISTED_FILE
+      && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
+    return FALSE;
+  /* No inode is shared with the store or another path, so equal contents can differ in time. */
+  if (!inf_file_time_set (AT_FDCWD, path, file->mtime_unix_ns) || lstat (path, &info) != 0)
+    return set_place_error (file, error);
+  const Staged staged = { file, inf_file_time_from_timespec (&info.st_mtim) };
+  g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
+  return TRUE;
+}
+
+/* Comes last, because creating an entry changes the time of its directory. */
+static void
+set_parent_times (InfLeaseDir *dir)
+{
+  GHashTableIter iter;
+  gpointer parent, mtime_unix_ns;
+
+  g_hash_table_iter_init (&iter, dir->files->parent_times);
+  while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
+    {
+      g_autofree char *path = g_build_filename (dir->job_path, parent, NULL);
+      const Staged *staged = g_hash_table_lookup (dir->staged, parent);
+
+      /* A checkpoint file may have replaced the directory. */
+      if (!staged || staged->file->kind == INF_LISTED_DIRECTORY)
+        inf_file_time_set (AT_FDCWD, path, *(gint64 *)mtime_unix_ns);
+    }
 }
 
 static gboolean
@@ -197,6 +228,7 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
           = inf_file_list_add (dir->program, prepare->program_name, INF_LISTED_FILE);
       file->mode = 0755;
       file->object = prepare->program;
+      file->mtime_unix_ns = prepare->program_mtime_unix_ns;
       if (!place_file (dir, store, file, copy, error))
         return FALSE;
     }
@@ -221,10 +253,13 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
 {
   inf_file_list_unref (dir->files);
   dir->files = inf_file_list_ref (prepare->files);
-  return (prepare->program_kind == INF_PROGRAM_INSTALLED
-          || place_program (dir, store, prepare, copy, error))
-         && place_files (dir, store, FALSE, copy, error)
-         && place_files (dir, store, TRUE, copy, error);
+  if ((prepare->program_kind != INF_PROGRAM_INSTALLED
+       && !place_program (dir, store, prepare, copy, error))
+      || !place_files (dir, store, FALSE, copy, error)
+      || !place_files (dir, store, TRUE, copy, error))
+    return FALSE;
+  set_parent_times (dir);
+  return TRUE;
 }
 
 /* A walk through what the job left. */
@@ -240,14 +275,16 @@ typedef struct
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *path,
                              GError **error);
 
-/* What was staged and is as it was is nothing that the job made. */
+/* An input that the job didn't change is not an output. A new time is a change. */
 static gboolean
 is_as_staged (const InfLeaseDir *dir, const InfListedFile *file)
 {
-  const InfListedFile *staged = g_hash_table_lookup (dir->staged, file->path);
+  const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
 
-  return staged && staged->kind == file->kind && g_strcmp0 (staged->target, file->target) == 0
-         && memcmp (staged->object.sha256, file->object.sha256, sizeof file->object.sha256) == 0;
+  return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
+         && g_strcmp0 (staged->file->target, file->target) == 0
+         && memcmp (staged->file->object.sha256, file->object.sha256, sizeof file->object.sha256)
+                == 0;
 }
 
 static void
@@ -298,19 +335,23 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
   InfListedFile file = { .path = (char *)path, .mode = info->st_mode & 0777 };
   memcpy (file.object.sha256, id.bytes, sizeof id.bytes);
   file.object.size_bytes = size_bytes;
+  file.mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim);
   list_file (walk, &file);
   return TRUE;
 }
 
 static void
-collect_link (Walk *walk, int dir_fd, const char *name, const char *path)
+collect_link (Walk *walk, int dir_fd, const char *name, const char *path, const struct stat *info)
 {
   char target[PATH_MAX];
   gssize length = readlinkat (dir_fd, name, target, sizeof target - 1);
 
   target[MAX (length, 0)] = '\0';
   g_autofree char *resolved = length > 0 ? inf_link_target_resolve (path, target) : NULL;
-  const InfListedFile file = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = resolved };
+  const InfListedFile file = { .path = (char *)path,
+                               .kind = INF_LISTED_LINK,
+                               .target = resolved,
+                               .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
   if (resolved)
     list_file (walk, &file);
   else
@@ -336,7 +377,7 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     return collect_dir (walk, dir_fd, name, path, error);
   else if (S_ISLNK (info.st_mode))
     {
-      collect_link (walk, dir_fd, name, path);
+      collect_link (walk, dir_fd, name, path, &info);
       return TRUE;
     }
   inf_file_list_add_missing (walk->files, path, reason);
@@ -354,7 +395,8 @@ static gboolean
 collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GError **error)
 {
   int fd = open_entry (parent_fd, name);
-  DIR *stream = fd >= 0 ? fdopendir (fd) : NULL;
+  struct stat info;
+  DIR *stream = fd >= 0 && fstat (fd, &info) == 0 ? fdopendir (fd) : NULL;
   gboolean collected = TRUE, is_empty = TRUE;
   struct dirent *entry;
 
@@ -372,9 +414,13 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GErr
         collected = collect_entry (walk, dirfd (stream), entry->d_name, path, error);
       }
   closedir (stream);
-  const InfListedFile empty = { .path = (char *)path, .kind = INF_LISTED_DIRECTORY };
+  const InfListedFile self = { .path = (char *)path,
+                               .kind = INF_LISTED_DIRECTORY,
+                               .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
   if (is_empty && *path)
-    list_file (walk, &empty);
+    list_file (walk, &self);
+  else if (*path && g_hash_table_size (walk->files->parent_times) < INF_FILE_LIST_MAX_FILES)
+    inf_file_list_set_parent_time (walk->files, path, self.mtime_unix_ns);
   return collected;
 }
 

@@ -5,14 +5,18 @@
 #include "grid/job/inf-job-name.h"
 #include "grid/job/inf-job-text.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 
-/* (path, kind, mode, sha256, size, link's target), sorted by path; (path, why it is missing); how
- * many are missing */
-#define FILE_TYPE "(syqayts)"
+/* (path, kind, mode, sha256, size, link's target, time), sorted by path; (path of a parent, time);
+ * (path, why it is missing); how many are missing */
+#define FILE_TYPE "(syqaytsx)"
+#define PARENT_TYPE "(sx)"
 #define MISSING_TYPE "(sy)"
-#define LIST_TYPE "(a" FILE_TYPE "a" MISSING_TYPE "t)"
+#define LIST_TYPE "(a" FILE_TYPE "a" PARENT_TYPE "a" MISSING_TYPE "t)"
 
+#define NS_PER_S 1000000000
 #define JOB_DIR "/job"
 #define MAX_MISSING_PATH_BYTES 1024
 /* An upper bound for the encoding of one entry without its strings. */
@@ -44,6 +48,7 @@ inf_file_list_new (void)
 
   g_atomic_ref_count_init (&list->ref_count);
   list->files = g_ptr_array_new_with_free_func (listed_file_free);
+  list->parent_times = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   list->missing = g_ptr_array_new_with_free_func (missing_file_free);
   return list;
 }
@@ -61,6 +66,7 @@ inf_file_list_unref (InfFileList *list)
   if (!list || !g_atomic_ref_count_dec (&list->ref_count))
     return;
   g_ptr_array_unref (list->files);
+  g_hash_table_unref (list->parent_times);
   g_ptr_array_unref (list->missing);
   g_free (list);
 }
@@ -92,6 +98,64 @@ inf_file_list_add_copy (InfFileList *list, const InfListedFile *file)
   copy->mode = file->mode;
   copy->target = g_strdup (file->target);
   copy->object = file->object;
+  copy->mtime_unix_ns = file->mtime_unix_ns;
+}
+
+void
+inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime_unix_ns)
+{
+  g_hash_table_insert (list->parent_times, g_strdup (path),
+                       g_memdup2 (&mtime_unix_ns, sizeof mtime_unix_ns));
+}
+
+/* Copies the times that @from has for the directories above @path. */
+void
+inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path)
+{
+  g_autofree char *parent = g_strdup (path);
+
+  for (char *slash = strrchr (parent, '/'); slash; slash = strrchr (parent, '/'))
+    {
+      *slash = '\0';
+      const gint64 *mtime_unix_ns = g_hash_table_lookup (from->parent_times, parent);
+      if (mtime_unix_ns)
+        inf_file_list_set_parent_time (list, parent, *mtime_unix_ns);
+    }
+}
+
+/* An absurd time from a peer is no reason to lose the file. */
+gint64
+inf_file_time_clamp (gint64 unix_ns)
+{
+  return CLAMP (unix_ns, 0, INF_FILE_TIME_MAX_UNIX_NS);
+}
+
+gint64
+inf_file_time_from_timespec (const struct timespec *time)
+{
+  return inf_file_time_clamp (CLAMP ((gint64)time->tv_sec, -1, (gint64)G_MAXUINT32) * NS_PER_S
+                              + time->tv_nsec);
+}
+
+struct timespec
+inf_file_time_to_timespec (gint64 unix_ns)
+{
+  return (struct timespec){ .tv_sec = unix_ns / NS_PER_S, .tv_nsec = unix_ns % NS_PER_S };
+}
+
+/**
+ * inf_file_time_set:
+ * @path: relative to @dir_fd; a symbolic link gets the time itself
+ *
+ * Returns: whether the modification time was set; errno says why not
+ */
+gboolean
+inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
+{
+  const struct timespec times[]
+      = { { .tv_nsec = UTIME_OMIT }, inf_file_time_to_timespec (mtime_unix_ns) };
+
+  return utimensat (dir_fd, path, times, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /**
@@ -215,7 +279,12 @@ gboolean
 inf_file_list_fits_message (const InfFileList *list)
 {
   gsize size_bytes = ENTRY_OVERHEAD_BYTES;
+  GHashTableIter iter;
+  gpointer parent;
 
+  g_hash_table_iter_init (&iter, list->parent_times);
+  while (g_hash_table_iter_next (&iter, &parent, NULL))
+    size_bytes += ENTRY_OVERHEAD_BYTES + strlen (parent);
   for (guint i = 0; i < list->files->len; i++)
     {
       const InfListedFile *file = list->files->pdata[i];
@@ -304,7 +373,9 @@ compare_paths (gconstpointer a, gconstpointer b)
 GBytes *
 inf_file_list_encode (InfFileList *list)
 {
-  GVariantBuilder files, missing;
+  g_autoptr (GList) parent_paths
+      = g_list_sort (g_hash_table_get_keys (list->parent_times), (GCompareFunc)strcmp);
+  GVariantBuilder files, parents, missing;
 
   g_ptr_array_sort (list->files, compare_paths);
   g_variant_builder_init (&files, G_VARIANT_TYPE ("a" FILE_TYPE));
@@ -312,12 +383,16 @@ inf_file_list_encode (InfFileList *list)
     {
       const InfListedFile *file = list->files->pdata[i];
       gboolean has_content = file->kind == INF_LISTED_FILE;
-      g_variant_builder_add (&files, "(syq@ayts)", file->path, (guint8)file->kind,
-                             (guint16)file->mode,
-                             inf_wire_variant_from_data (
-                                 file->object.sha256, has_content ? sizeof file->object.sha256 : 0),
-                             file->object.size_bytes, file->target ? file->target : "");
+      g_variant_builder_add (
+          &files, "(syq@aytsx)", file->path, (guint8)file->kind, (guint16)file->mode,
+          inf_wire_variant_from_data (file->object.sha256,
+                                      has_content ? sizeof file->object.sha256 : 0),
+          file->object.size_bytes, file->target ? file->target : "", file->mtime_unix_ns);
     }
+  g_variant_builder_init (&parents, G_VARIANT_TYPE ("a" PARENT_TYPE));
+  for (GList *path = parent_paths; path; path = path->next)
+    g_variant_builder_add (&parents, PARENT_TYPE, path->data,
+                           *(gint64 *)g_hash_table_lookup (list->parent_times, path->data));
   g_variant_builder_init (&missing, G_VARIANT_TYPE ("a" MISSING_TYPE));
   for (guint i = 0; i < list->missing->len; i++)
     {
@@ -325,7 +400,7 @@ inf_file_list_encode (InfFileList *list)
       g_variant_builder_add (&missing, MISSING_TYPE, file->path, (guint8)file->reason);
     }
   return inf_wire_encode (INF_KIND_FILE_LIST,
-                          g_variant_new (LIST_TYPE, &files, &missing, list->n_missing));
+                          g_variant_new (LIST_TYPE, &files, &parents, &missing, list->n_missing));
 }
 
 static gboolean
@@ -377,15 +452,17 @@ read_files (GVariant *value, InfFileList *list)
       guint8 kind;
       guint16 mode;
       guint64 size_bytes;
+      gint64 mtime_unix_ns;
       gsize digest_size;
 
-      g_variant_get_child (value, i, "(&syq@ayt&s)", &path, &kind, &mode, &digest, &size_bytes,
-                           &target);
+      g_variant_get_child (value, i, "(&syq@ayt&sx)", &path, &kind, &mode, &digest, &size_bytes,
+                           &target, &mtime_unix_ns);
       if (!inf_job_path_is_safe (path) || strcmp (last, path) >= 0)
         return FALSE;
       InfListedFile *file = inf_file_list_add (list, path, (InfListedKind)kind);
       const void *data = g_variant_get_fixed_array (digest, &digest_size, 1);
       file->mode = mode;
+      file->mtime_unix_ns = inf_file_time_clamp (mtime_unix_ns);
       file->object.size_bytes = size_bytes;
       file->target = *target ? g_strdup (target) : NULL;
       if (!is_consistent (file, digest_size) || is_below_a_file (not_directories, path))
@@ -395,6 +472,26 @@ read_files (GVariant *value, InfFileList *list)
       if (file->kind != INF_LISTED_DIRECTORY)
         g_hash_table_add (not_directories, file->path);
       last = file->path;
+    }
+  return TRUE;
+}
+
+static gboolean
+read_parents (GVariant *value, InfFileList *list)
+{
+  gsize n = g_variant_n_children (value);
+
+  if (n > INF_FILE_LIST_MAX_FILES)
+    return FALSE;
+  for (gsize i = 0; i < n; i++)
+    {
+      const char *path;
+      gint64 mtime_unix_ns;
+
+      g_variant_get_child (value, i, "(&sx)", &path, &mtime_unix_ns);
+      if (!inf_job_path_is_safe (path))
+        return FALSE;
+      inf_file_list_set_parent_time (list, path, inf_file_time_clamp (mtime_unix_ns));
     }
   return TRUE;
 }
@@ -436,13 +533,15 @@ inf_file_list_decode (GBytes *bytes, GError **error)
   g_autoptr (GVariant) body = inf_wire_decode (
       bytes, INF_KIND_FILE_LIST, G_VARIANT_TYPE (LIST_TYPE), INF_FILE_LIST_MAX_SIZE_BYTES, error);
   g_autoptr (InfFileList) list = inf_file_list_new ();
-  g_autoptr (GVariant) files = NULL, missing = NULL;
+  g_autoptr (GVariant) files = NULL, parents = NULL, missing = NULL;
   guint64 n_missing;
 
   if (!body)
     return NULL;
-  g_variant_get (body, "(@a" FILE_TYPE "@a" MISSING_TYPE "t)", &files, &missing, &n_missing);
-  if (read_files (files, list) && read_missing (missing, n_missing, list))
+  g_variant_get (body, "(@a" FILE_TYPE "@a" PARENT_TYPE "@a" MISSING_TYPE "t)", &files, &parents,
+                 &missing, &n_missing);
+  if (read_files (files, list) && read_parents (parents, list)
+      && read_missing (missing, n_missing, list))
     return g_steal_pointer (&list);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                        "a list of files names what can't lie in one folder");

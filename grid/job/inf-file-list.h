@@ -3,6 +3,7 @@
 #include "grid/job/inf-job-spec.h"
 
 #include <glib.h>
+#include <time.h>
 
 G_BEGIN_DECLS
 
@@ -12,6 +13,9 @@ G_BEGIN_DECLS
 #define INF_FILE_LIST_MAX_FILES 250000
 #define INF_FILE_LIST_MAX_SIZE_BYTES (128 * 1024 * 1024)
 #define INF_FILE_LIST_MAX_MISSING 1000
+
+/* Modification times are clamped to the years 1970 to 2106, which archives can represent. */
+#define INF_FILE_TIME_MAX_UNIX_NS ((gint64)G_MAXUINT32 * 1000000000)
 
 /* A list in a message: its encoding, or the hash, size and total file size of a stored list. */
 #define INF_FILE_LIST_FIELD_TYPE "(ayaytt)"
@@ -37,6 +41,7 @@ typedef enum
  * @mode: a regular file's permissions, 0 to 0777
  * @target: (nullable): where a link leads, relative to its own directory
  * @object: a regular file's content, by which it is fetched
+ * @mtime_unix_ns: the modification time, 0 to %INF_FILE_TIME_MAX_UNIX_NS
  */
 typedef struct
 {
@@ -45,6 +50,7 @@ typedef struct
   guint mode;
   char *target;
   InfJobObject object;
+  gint64 mtime_unix_ns;
 } InfListedFile;
 
 /**
@@ -74,6 +80,8 @@ typedef struct
 /**
  * InfFileList:
  * @files: (element-type InfListedFile): what there is; sorted by path once it was sent
+ * @parent_times: (element-type utf8 gint64): a directory's path → its modification time, for those
+ *   that are not in @files because they have entries. It may name directories that don't exist
  * @missing: (element-type InfMissingFile): the first of those that can't be listed
  * @n_missing: how many these are in all; a directory counts once
  *
@@ -82,6 +90,7 @@ typedef struct
 typedef struct
 {
   GPtrArray *files;
+  GHashTable *parent_times;
   GPtrArray *missing;
   guint64 n_missing;
 
@@ -96,7 +105,14 @@ void inf_file_list_unref (InfFileList *list);
 InfListedFile *inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind);
 void inf_file_list_add_copy (InfFileList *list, const InfListedFile *file);
 void inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason);
+void inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime_unix_ns);
+void inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path);
 const char *inf_missing_reason_to_text (InfMissingReason reason);
+
+gint64 inf_file_time_clamp (gint64 unix_ns);
+gint64 inf_file_time_from_timespec (const struct timespec *time);
+struct timespec inf_file_time_to_timespec (gint64 unix_ns);
+gboolean inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns);
 
 gboolean inf_link_target_is_safe (const char *path, const char *target);
 char *inf_link_target_resolve (const char *path, const char *target);

@@ -476,7 +476,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 /**
  * inf_job_store_put_inputs:
  * @job_id: a whole id
- * @files: the job's inputs, encoded by inf_file_list_encode()
+ * @files: the job's snapshot, encoded by inf_job_snapshot_encode()
  * @error: as inf_db_fail()
  *
  * The list is deleted once the job has ended and its result is saved.
@@ -518,6 +518,29 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                          "the list of the job's inputs is missing");
   return files;
+}
+
+/**
+ * inf_job_store_list_unfinished:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the ids of the jobs that have not ended
+ */
+char **
+inf_job_store_list_unfinished (InfJobStore *store, GError **error)
+{
+  g_autoptr (InfDbStatement) statement
+      = inf_db_prepare (store->db, "SELECT id FROM jobs WHERE finished = 0", error);
+  g_autoptr (GStrvBuilder) ids = g_strv_builder_new ();
+  gboolean has_row;
+
+  while (statement && inf_db_step (store->db, statement, &has_row, error))
+    {
+      if (!has_row)
+        return g_strv_builder_end (ids);
+      g_strv_builder_add (ids, (const char *)sqlite3_column_text (statement, 0));
+    }
+  return NULL;
 }
 
 void

@@ -130,8 +130,10 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
   for (guint i = 0; i < list->files->len; i++)
     {
       const InfListedFile *file = list->files->pdata[i];
-      if (is_wanted (spec, file->path, use_patterns))
-        inf_file_list_add_copy (wanted, file);
+      if (!is_wanted (spec, file->path, use_patterns))
+        continue;
+      inf_file_list_add_copy (wanted, file);
+      inf_file_list_copy_parent_times (wanted, list, file->path);
     }
   for (guint i = 0; i < list->missing->len; i++)
     {

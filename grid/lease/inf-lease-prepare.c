@@ -5,7 +5,7 @@
 #include "grid/lease/inf-message-private.h"
 
 #define PARTICIPANT_TYPE "(uayasu)"
-#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysayt)" INF_FILE_LIST_FIELD_TYPE "ttb)"
+#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysaytx)" INF_FILE_LIST_FIELD_TYPE "ttb)"
 #define PREPARED_TYPE "(sas)"
 #define PREPARE_MAX_SIZE_BYTES (512 * 1024)
 #define PREPARED_MAX_SIZE_BYTES (64 * 1024)
@@ -89,11 +89,11 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
                              one->slots);
     }
   GVariant *body = g_variant_new (
-      "(@ay@aya" PARTICIPANT_TYPE "u(ys@ayt)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
+      "(@ay@aya" PARTICIPANT_TYPE "u(ys@aytx)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
       inf_wire_variant_from_data (prepare->lease_id, sizeof prepare->lease_id),
       inf_wire_variant_from_data (prepare->job_id, sizeof prepare->job_id), &participants,
       prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
-      digest_of (&prepare->program), prepare->program.size_bytes,
+      digest_of (&prepare->program), prepare->program.size_bytes, prepare->program_mtime_unix_ns,
       inf_file_list_to_field (prepare->files, &prepare->list, prepare->list_content_bytes),
       prepare->memory_bytes, prepare->time_limit_us, prepare->shares_folder);
   return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
@@ -165,9 +165,12 @@ read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
 {
   g_autoptr (GVariant) digest = NULL;
   guint64 size_bytes;
+  gint64 mtime_unix_ns;
   guint8 kind;
 
-  g_variant_get (value, "(ys@ayt)", &kind, &prepare->program_name, &digest, &size_bytes);
+  g_variant_get (value, "(ys@aytx)", &kind, &prepare->program_name, &digest, &size_bytes,
+                 &mtime_unix_ns);
+  prepare->program_mtime_unix_ns = inf_file_time_clamp (mtime_unix_ns);
   if (kind > INF_PROGRAM_INSTALLED
       || !(kind == INF_PROGRAM_OWN ? inf_job_path_is_safe (prepare->program_name)
                                    : inf_job_name_is_safe (prepare->program_name)))
@@ -186,7 +189,7 @@ read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
   g_autoptr (GVariant) lease_id = NULL, job_id = NULL, participants = NULL;
   g_autoptr (GVariant) program = NULL, inputs = NULL;
 
-  g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysayt)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
+  g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysaytx)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
                  &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs,
                  &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
   if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "a lease's id",

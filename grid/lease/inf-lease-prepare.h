@@ -40,6 +40,7 @@ typedef struct
  * @program_name: the installed program's name; where an own program lies in /job; what a built-in
  * one is called
  * @program: its content; zero for an installed one
+ * @program_mtime_unix_ns: the modification time of an own program
  * @files: what is to lie in /job, besides the program; nothing where there is a @list
  * @list: the object that has all of it, if that is too large for the message; all zero otherwise
  * @list_content_bytes: how much the files on the list have together
@@ -58,6 +59,7 @@ typedef struct
   InfProgramKind program_kind;
   char *program_name;
   InfJobObject program;
+  gint64 program_mtime_unix_ns;
   InfFileList *files;
   InfJobObject list;
   guint64 list_content_bytes;

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/job/inf-executable.h"
+#include "grid/submit/inf-job-snapshot.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -26,10 +27,26 @@ needs_free (Needs *needs)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Needs, needs_free)
 
+typedef struct
+{
+  InfJobSpec *spec;
+  InfStore *store;
+  GBytes *snapshot;
+} Query;
+
+static void
+query_free (Query *query)
+{
+  inf_job_spec_unref (query->spec);
+  inf_store_unref (query->store);
+  g_bytes_unref (query->snapshot);
+  g_free (query);
+}
+
 static InfExecutable *
 read_executable (const char *path)
 {
-  int fd = g_path_is_absolute (path) ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  int fd = path ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
 
   if (fd < 0)
     return NULL;
@@ -41,9 +58,9 @@ read_executable (const char *path)
 /* What is wrong with a script's first line on every host: a job sees programs below /usr and /job
  * alone. */
 static gboolean
-check_script (const char *path, GError **error)
+check_script (const char *path, const char *stored, GError **error)
 {
-  int fd = g_path_is_absolute (path) ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  int fd = stored ? open (stored, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
   char line[256] = "", interpreter[256];
 
   if (fd < 0)
@@ -72,10 +89,13 @@ is_of_mpich (const char *library)
   return g_str_has_prefix (library, "libmpich") || g_str_equal (library, "libmpi.so.12");
 }
 
+/* @path: names the program in messages
+ * @stored: (nullable): its copy in the store; %NULL unless it is the user's own */
 static gboolean
-add_needs (const InfJobSpec *spec, const char *path, Needs *needs, GError **error)
+add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *needs,
+           GError **error)
 {
-  g_autoptr (InfExecutable) program = read_executable (path);
+  g_autoptr (InfExecutable) program = read_executable (stored);
   g_autoptr (InfExecutable) native = program ? read_executable ("/proc/self/exe") : NULL;
   gboolean steers_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
                            || g_environ_getenv (spec->env, "LD_PRELOAD");
@@ -98,20 +118,32 @@ add_needs (const InfJobSpec *spec, const char *path, Needs *needs, GError **erro
       if (!program->has_own_path)
         g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }
-  return program || check_script (path, error);
+  return program || check_script (path, stored, error);
 }
 
 static void
 find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  const InfJobSpec *spec = task_data;
+  const Query *query = task_data;
+  const InfJobSpec *spec = query->spec;
   g_autoptr (Needs) needs = g_new0 (Needs, 1);
   GError *error = NULL;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, &error);
+  gboolean is_fit = snapshot != NULL;
 
   needs->libraries = g_strv_builder_new ();
-  gboolean is_fit = add_needs (spec, spec->program, needs, &error);
-  for (guint i = 0; is_fit && i < spec->commands->len; i++)
-    is_fit = add_needs (spec, ((InfJobCommand *)spec->commands->pdata[i])->program, needs, &error);
+  for (guint i = 0; is_fit && i <= spec->commands->len && i < snapshot->programs->len; i++)
+    {
+      const InfJobObject *object = &g_array_index (snapshot->programs, InfJobObject, i);
+      const char *path
+          = i == 0 ? spec->program : ((InfJobCommand *)spec->commands->pdata[i - 1])->program;
+      g_autofree char *stored
+          = inf_job_object_is_known (object)
+                ? inf_store_get_path (query->store, (const InfObjectId *)object->sha256)
+                : NULL;
+
+      is_fit = add_needs (spec, path, stored, needs, &error);
+    }
   if (is_fit)
     g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
@@ -121,15 +153,19 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 /**
  * inf_job_needs_find_async:
  * @spec: whose programs are looked at
+ * @store: contains the programs
+ * @snapshot: the job's encoded #InfJobSnapshot
  * @callback: when that is done
  * @user_data: for @callback
  */
 void
-inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpointer user_data)
+inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
+                          GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  const Query query = { inf_job_spec_ref (spec), inf_store_ref (store), g_bytes_ref (snapshot) };
 
-  g_task_set_task_data (task, inf_job_spec_ref (spec), (GDestroyNotify)inf_job_spec_unref);
+  g_task_set_task_data (task, g_memdup2 (&query, sizeof query), (GDestroyNotify)query_free);
   g_task_run_in_thread (task, find_in_thread);
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 
+#include "discovery/files/inf-store.h"
 #include "grid/job/inf-job-spec.h"
 
 #include <gio/gio.h>
 
 G_BEGIN_DECLS
 
-void inf_job_needs_find_async (InfJobSpec *spec, GAsyncReadyCallback callback, gpointer user_data);
+void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
+                               GAsyncReadyCallback callback, gpointer user_data);
 char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error);
 
 G_END_DECLS

@@ -7,6 +7,7 @@
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-log.h"
+#include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
@@ -162,6 +163,8 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJobQueue) self = ending->jobs;
   g_autoptr (InfJob) job = ending->job;
 
+  if (is_saved)
+    self->keeper.release_inputs (job, self->keeper.user_data);
   g_hash_table_remove (self->runners, inf_job_get_id_text (job));
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
   answer_waiters (self);
@@ -455,45 +458,156 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
   g_signal_connect_object (jobs->context->links, "link-down", G_CALLBACK (on_link_down), jobs, 0);
 }
 
+typedef struct
+{
+  InfJobSpec *spec;
+  InfJobStdin *in; /* NULL for none */
+  InfCopy *copy;
+  InfJobContext *context;
+  InfStorePins *pins;
+  GBytes *snapshot;
+  GPtrArray *skipped;
+  InfJob *job;
+} Submission;
+
+static void
+submission_free (gpointer data)
+{
+  Submission *submission = data;
+
+  inf_job_spec_unref (submission->spec);
+  g_clear_pointer (&submission->in, inf_job_stdin_free);
+  inf_copy_unref (submission->copy);
+  inf_job_context_unref (submission->context);
+  inf_store_pins_free (submission->pins);
+  g_clear_pointer (&submission->snapshot, g_bytes_unref);
+  g_clear_pointer (&submission->skipped, g_ptr_array_unref);
+  g_clear_pointer (&submission->job, inf_job_unref);
+  g_free (submission);
+}
+
+static void
+take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
+                         GCancellable *cancellable)
+{
+  Submission *submission = task_data;
+  const InfJobContext *context = submission->context;
+  GError *error = NULL;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
+      submission->spec, context->store, submission->pins, context->state_dir,
+      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, &error);
+
+  if (!snapshot)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  submission->spec->object = g_array_index (snapshot->programs, InfJobObject, 0);
+  submission->snapshot = inf_job_snapshot_encode (snapshot);
+  g_task_return_boolean (task, TRUE);
+}
+
+static gboolean
+check_open (InfJobQueue *self, GError **error)
+{
+  if (self->is_closing)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "this node is shutting down");
+  return !self->is_closing;
+}
+
+/* The snapshot is written first: a crash in between leaves no job without one. */
+static gboolean
+add_job (InfJobQueue *self, Submission *submission, GError **error)
+{
+  InfJobSpec *spec = submission->spec;
+  InfJobStore *store = self->context->job_store;
+  g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
+  g_autofree char *name = inf_job_store_next_name (store, base, error);
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+
+  /* Results outlive a job store that was damaged. */
+  while (name && self->keeper.has_result (name, self->keeper.user_data))
+    {
+      g_free (name);
+      name = inf_job_store_next_name (store, base, error);
+    }
+  if (!name)
+    return FALSE;
+  G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
+  inf_owned_id_draw (inf_keypair_get_peer_id (self->context->keypair), id);
+  InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
+  if (!inf_job_store_put_inputs (store, inf_job_get_id_text (job), submission->snapshot, error)
+      || !inf_job_store_put (store, job, error))
+    return FALSE;
+  self->keeper.hold_inputs (job, g_steal_pointer (&submission->pins), self->keeper.user_data);
+  start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
+  return TRUE;
+}
+
+static void
+on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfJobQueue *self = g_task_get_source_object (task);
+  Submission *submission = g_task_get_task_data (task);
+  GError *error = NULL;
+
+  if (g_task_propagate_boolean (G_TASK (result), &error) && check_open (self, &error)
+      && inf_copy_advance (submission->copy, 0, &error) && add_job (self, submission, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
 /**
- * inf_job_queue_submit:
- * @jobs: the jobs
- * @spec: what to run
+ * inf_job_queue_submit_async:
+ * @spec: what to run; the caller doesn't touch it any more
  * @in: (nullable) (transfer full): what rank 0 reads as its standard input
- * @error: #INF_ERROR_INVALID, or what the store says
+ * @copy: reports the progress of copying, and cancels it
+ *
+ * Takes a snapshot of the programs and inputs in a thread, then queues the job.
+ */
+void
+inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, InfCopy *copy,
+                            GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (jobs, NULL, callback, user_data);
+  Submission *submission = g_new0 (Submission, 1);
+  GError *error = NULL;
+
+  submission->spec = inf_job_spec_ref (spec);
+  submission->in = in;
+  submission->copy = inf_copy_ref (copy);
+  submission->context = inf_job_context_ref (jobs->context);
+  submission->pins = inf_store_pins_new (jobs->context->store);
+  g_task_set_task_data (task, submission, submission_free);
+  if (!inf_job_spec_validate (spec, &error) || !check_open (jobs, &error))
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_snapshot_taken, g_steal_pointer (&task));
+  g_task_set_task_data (thread, submission, NULL);
+  g_task_run_in_thread (thread, take_snapshot_in_thread);
+}
+
+/**
+ * inf_job_queue_submit_finish:
+ * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out, as in
+ *   #InfInputScan
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, as inf_job_snapshot_take(), or the store's error
  *
  * Returns: (transfer full) (nullable): the job, which has begun
  */
 InfJob *
-inf_job_queue_submit (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, GError **error)
+inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GError **error)
 {
-  g_autoptr (InfJobStdin) owned = in;
-  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  Submission *submission = g_task_get_task_data (G_TASK (result));
 
-  if (!inf_job_spec_validate (spec, error))
+  if (!g_task_propagate_boolean (G_TASK (result), error))
     return NULL;
-  if (jobs->is_closing)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "this node is shutting down");
-      return NULL;
-    }
-  g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
-  g_autofree char *name = inf_job_store_next_name (jobs->context->job_store, base, error);
-  /* Results outlive a job store that was damaged. */
-  while (name && jobs->keeper.has_result (name, jobs->keeper.user_data))
-    {
-      g_free (name);
-      name = inf_job_store_next_name (jobs->context->job_store, base, error);
-    }
-  if (!name)
-    return NULL;
-  G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
-  inf_owned_id_draw (inf_keypair_get_peer_id (jobs->context->keypair), id);
-  g_autoptr (InfJob) job = inf_job_new (id, name, spec, g_get_real_time ());
-  if (!inf_job_store_put (jobs->context->job_store, job, error))
-    return NULL;
-  start_runner (jobs, job, g_steal_pointer (&owned), INF_JOB_EVENT_SUBMITTED);
-  return g_steal_pointer (&job);
+  *ret_skipped = g_steal_pointer (&submission->skipped);
+  return g_steal_pointer (&submission->job);
 }
 
 static InfJob *
@@ -687,11 +801,8 @@ inf_job_queue_keep (InfJobQueue *jobs, InfJob *job, GError **error)
                    inf_job_get_name (job));
       return FALSE;
     }
-  if (jobs->is_closing)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "this node is shutting down");
-      return FALSE;
-    }
+  if (!check_open (jobs, error))
+    return FALSE;
   start_runner (jobs, job, NULL, INF_JOB_EVENT_KEEP_REQUESTED);
   return TRUE;
 }

@@ -24,7 +24,9 @@ InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobKeeper *keep
 void inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
-InfJob *inf_job_queue_submit (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, GError **error);
+void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in,
+                                 InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
+InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GError **error);
 InfJob *inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error);
 InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
                                   guint *ret_total, GError **error);

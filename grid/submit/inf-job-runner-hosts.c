@@ -2,7 +2,6 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "common/inf-paths.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/inf-job-stager.h"
 #include "grid/submit/inf-job-needs.h"
@@ -350,8 +349,16 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
 {
-  inf_job_needs_find_async (inf_job_get_spec (runner->job), on_needs_found,
-                            inf_job_answer_new (runner, action->round, NULL));
+  InfJobAnswer *answer = inf_job_answer_new (runner, action->round, NULL);
+  GError *error = NULL;
+  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (
+      runner->context->job_store, inf_job_get_id_text (runner->job), &error);
+
+  if (snapshot)
+    inf_job_needs_find_async (inf_job_get_spec (runner->job), runner->context->store, snapshot,
+                              on_needs_found, answer);
+  else
+    inf_job_answer_later (answer, INF_JOB_EVENT_PROGRAM_UNFIT, error);
 }
 
 /* Everybody who is in the job network: the launcher here, then the hosts. */
@@ -410,6 +417,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.program_kind = spec->kind;
   prepare.program_name = name;
   prepare.program = spec->object;
+  prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
   prepare.files = self->staged->files;
   prepare.list = self->staged->list;
   prepare.list_content_bytes = inf_file_list_count_bytes (self->staged->files);
@@ -462,14 +470,6 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       GPtrArray *hosts = inf_job_get_hosts (self->job);
       InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = answer->round };
 
-      const char *id = inf_job_get_id_text (self->job);
-      g_autoptr (GBytes) inputs = inf_job_store_get_inputs (self->context->job_store, id, NULL);
-      if (staged && !inputs)
-        {
-          inputs = inf_file_list_encode (staged->files);
-          if (!inf_job_store_put_inputs (self->context->job_store, id, inputs, &error))
-            g_clear_pointer (&staged, inf_staged_files_free);
-        }
       self->staged = g_steal_pointer (&staged);
       for (guint i = 0; self->staged && i < hosts->len; i++)
         stage_one (self, answer->round, hosts->pdata[i]);
@@ -487,10 +487,12 @@ void
 inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 {
   InfJobSpec *spec = inf_job_get_spec (runner->job);
-  g_autofree char *path = NULL;
+  InfJobStore *job_store = runner->context->job_store;
   GError *error = NULL;
+  g_autoptr (GBytes) snapshot
+      = inf_job_store_get_inputs (job_store, inf_job_get_id_text (runner->job), &error);
   g_autoptr (GPtrArray) earlier
-      = inf_job_store_list_earlier_parts (runner->context->job_store, runner->job, &error);
+      = snapshot ? inf_job_store_list_earlier_parts (job_store, runner->job, &error) : NULL;
 
   if (!earlier)
     {
@@ -500,12 +502,8 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
     }
   if (!runner->participants)
     runner->participants = list_participants (runner);
-  if (spec->kind == INF_PROGRAM_BUILTIN)
-    path = inf_paths_helper (spec->program);
-  else if (spec->kind == INF_PROGRAM_OWN)
-    path = g_strdup (spec->program);
   inf_job_runner_watch_hashing (runner, inf_copy_new ());
-  inf_job_stager_hash_async (runner->context->store, spec, path, earlier, runner->hashing,
+  inf_job_stager_hash_async (runner->context->store, spec, snapshot, earlier, runner->hashing,
                              runner->cancellable, on_hashed,
                              inf_job_answer_new (runner, action->round, NULL));
 }

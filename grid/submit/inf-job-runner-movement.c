@@ -53,6 +53,8 @@ void
 inf_job_runner_forget_hashing (InfJobRunner *runner)
 {
   g_clear_handle_id (&runner->hashing_timer, g_source_remove);
+  if (runner->hashing)
+    inf_copy_cancel (runner->hashing);
   g_clear_pointer (&runner->hashing, inf_copy_unref);
 }
 

@@ -237,6 +237,7 @@ finish_job (InfJobRunner *self)
   inf_job_program_drop_launcher (self->program);
   /* who writes into a pipe learns that nobody reads any more */
   inf_job_program_take_stdin (self->program, NULL);
+  inf_job_runner_forget_hashing (self);
   g_clear_pointer (&self->staged, inf_staged_files_free);
   g_cancellable_cancel (self->cancellable);
   g_clear_handle_id (&self->timer, g_source_remove);

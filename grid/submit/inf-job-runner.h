@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
 #include "grid/job/inf-job.h"
 #include "grid/lease/inf-lease-outputs.h"
@@ -15,6 +16,9 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
 
 /**
  * InfJobKeeper:
+ * @hold_inputs: takes the pins (transfer full) of a new job's snapshot. They outlast the session
+ * and, for a job that has not ended, a restart
+ * @release_inputs: frees them
  * @has: whether @take has had what @host brought home in the job's present round
  * @take: writes down what @host's part of the job left behind: outputs, of which the files are
  *   verified objects in the store, and the host's signed list of them. The host forgets it after
@@ -28,6 +32,8 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
  */
 typedef struct
 {
+  void (*hold_inputs) (InfJob *job, InfStorePins *pins, gpointer user_data);
+  void (*release_inputs) (InfJob *job, gpointer user_data);
   gboolean (*has) (InfJob *job, const InfJobHost *host, gpointer user_data);
   gboolean (*take) (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement,
                     gpointer user_data, GError **error);

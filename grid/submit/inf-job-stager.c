@@ -1,32 +1,24 @@
 #include "grid/submit/inf-job-stager.h"
 
-#include "common/inf-error.h"
-#include "grid/job/inf-job-name.h"
-#include "grid/lease/inf-lease-prepare.h"
+#include "common/inf-paths.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/job/inf-job-store.h"
+#include "grid/submit/inf-job-snapshot.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
-/* The submitter's half of staging: its files go into the store, from where hosts fetch them.
- *
- * A directory is what the program would see in it here. Links within it stay links; others would
- * lead nowhere, so what they lead to takes their place. Sockets, pipes and devices are of this
- * machine and stay here. */
+/* The submitter's half of staging. One attempt's files are the job's snapshot plus the checkpoint
+ * files of earlier attempts. Hosts download them from the store. */
 typedef struct
 {
   InfStore *store;
   InfJobSpec *spec;
-  char *program_path;  /* NULL for an installed one */
-  char *program_place; /* where an own program lies in /job; NULL for others */
-  GPtrArray *earlier;  /* of InfJobPart; or NULL */
+  GBytes *snapshot;
+  char *task_path;    /* of a built-in program; NULL for others */
+  GPtrArray *earlier; /* of InfJobPart; or NULL */
   InfCopy *copy;
-  GCancellable *cancellable;
-  InfJobObject program;
+  InfJobObject task;
   InfStagedFiles *staged;
-  GHashTable *places; /* path → InfListedFile, of those staged */
 } Hashing;
 
 void
@@ -42,192 +34,61 @@ inf_staged_files_free (InfStagedFiles *staged)
 static void
 hashing_free (Hashing *hashing)
 {
-  g_hash_table_unref (hashing->places);
+  g_bytes_unref (hashing->snapshot);
   inf_staged_files_free (hashing->staged);
   inf_store_unref (hashing->store);
   inf_job_spec_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
   g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
-  g_free (hashing->program_path);
-  g_free (hashing->program_place);
+  g_free (hashing->task_path);
   g_free (hashing);
 }
 
+/* A built-in program belongs to Infinity, and is read anew because Infinity may have been updated.
+ */
 static gboolean
-hash_file (Hashing *hashing, const char *path, InfJobObject *ret_object, GError **error)
+add_task (Hashing *hashing, GError **error)
 {
   InfObjectId id;
 
-  if (!inf_store_add_file (hashing->store, path, hashing->copy, &id, &ret_object->size_bytes,
-                           error))
+  if (!inf_store_add_file (hashing->store, hashing->task_path, hashing->copy, &id,
+                           &hashing->task.size_bytes, error))
     return FALSE;
   inf_store_pins_take (hashing->staged->pins, &id);
-  memcpy (ret_object->sha256, id.bytes, sizeof ret_object->sha256);
+  memcpy (hashing->task.sha256, id.bytes, sizeof id.bytes);
   return TRUE;
 }
 
-/* Returns: (transfer none): what lies at @place. What was named later takes the place of what was
- * named before. */
-static InfListedFile *
-take_place (Hashing *hashing, const char *place, InfListedKind kind)
-{
-  InfListedFile *file = g_hash_table_lookup (hashing->places, place);
-
-  if (!file)
-    {
-      file = inf_file_list_add (hashing->staged->files, place, kind);
-      g_hash_table_insert (hashing->places, file->path, file);
-    }
-  g_clear_pointer (&file->target, g_free);
-  file->kind = kind;
-  file->mode = 0;
-  file->object = (InfJobObject){ 0 };
-  return file;
-}
-
-static gboolean
-add_file (Hashing *hashing, const char *source, const char *place, guint mode, GError **error)
-{
-  InfJobObject object;
-
-  if (!hash_file (hashing, source, &object, error))
-    return FALSE;
-  InfListedFile *file = take_place (hashing, place, INF_LISTED_FILE);
-  file->mode = mode & 0777;
-  file->object = object;
-  return TRUE;
-}
-
-static gboolean add_entry (Hashing *hashing, const char *source, const char *place,
-                           const char *below, GError **error);
-
-/* @below: the path from the directory that was named to this one; "" for itself */
-static gboolean
-add_directory (Hashing *hashing, const char *source, const char *place, const char *below,
-               GError **error)
-{
-  g_autoptr (GDir) dir = g_dir_open (source, 0, error);
-  gboolean is_top = g_str_equal (place, INF_JOB_INPUT_TOP);
-  gboolean is_empty = TRUE;
-  const char *name;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    {
-      g_autofree char *child = g_build_filename (source, name, NULL);
-      g_autofree char *child_place
-          = is_top ? g_strdup (name) : g_strconcat (place, "/", name, NULL);
-      g_autofree char *child_below
-          = *below ? g_strconcat (below, "/", name, NULL) : g_strdup (name);
-
-      is_empty = FALSE;
-      if (!add_entry (hashing, child, child_place, child_below, error))
-        return FALSE;
-    }
-  if (dir && is_empty && !is_top)
-    take_place (hashing, place, INF_LISTED_DIRECTORY);
-  return dir != NULL;
-}
-
-/* Returns whether the link can stay one. */
-static gboolean
-add_link (Hashing *hashing, const char *source, const char *place, const char *below)
-{
-  g_autofree char *target = g_file_read_link (source, NULL);
-  char *resolved = target && *target != '/' ? inf_link_target_resolve (below, target) : NULL;
-
-  if (resolved)
-    take_place (hashing, place, INF_LISTED_LINK)->target = resolved;
-  return resolved != NULL;
-}
-
-static gboolean
-add_entry (Hashing *hashing, const char *source, const char *place, const char *below,
-           GError **error)
-{
-  gboolean is_named = *below == '\0';
-  struct stat info;
-
-  if (g_cancellable_set_error_if_cancelled (hashing->cancellable, error))
-    return FALSE;
-  if (!g_str_equal (place, INF_JOB_INPUT_TOP) && !inf_job_path_is_safe (place))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s can't be sent: its name does not print, has a “\\”, begins with “-”, or it "
-                   "lies too deep",
-                   source);
-      return FALSE;
-    }
-  if (hashing->staged->files->files->len >= INF_FILE_LIST_MAX_FILES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "more than %d files; pack some of them into one", INF_FILE_LIST_MAX_FILES);
-      return FALSE;
-    }
-  if (g_strcmp0 (place, hashing->program_place) == 0)
-    {
-      if (g_str_equal (source, hashing->program_path))
-        return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s and %s would both be “%s” for the program; rename one of them", source,
-                   hashing->program_path, place);
-      return FALSE;
-    }
-  if (!is_named && g_file_test (source, G_FILE_TEST_IS_SYMLINK)
-      && add_link (hashing, source, place, below))
-    return TRUE;
-  if (stat (source, &info) != 0)
-    {
-      /* a link to nothing is nothing to the program, here and there */
-      if (!is_named && errno == ENOENT)
-        return TRUE;
-      g_set_error (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-                   "%s: %s", source, g_strerror (errno));
-      return FALSE;
-    }
-  if (S_ISDIR (info.st_mode))
-    return add_directory (hashing, source, place, below, error);
-  return (!is_named && !S_ISREG (info.st_mode))
-         || add_file (hashing, source, place, info.st_mode, error);
-}
-
-static gboolean
-add_further_program (Hashing *hashing, const char *path, GError **error)
-{
-  g_autofree char *place = inf_job_spec_find_place (hashing->spec, path);
-  const InfListedFile *there = g_hash_table_lookup (hashing->places, place);
-  InfJobObject object;
-
-  if (g_str_equal (path, hashing->spec->program) || (there && there->kind == INF_LISTED_LINK))
-    return TRUE;
-  if (!there)
-    return add_entry (hashing, path, place, "", error);
-  if (!hash_file (hashing, path, &object, error))
-    return FALSE;
-  if (memcmp (object.sha256, there->object.sha256, sizeof object.sha256) == 0)
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%s and another file would both be “%s” for the program; rename one of them", path,
-               place);
-  return FALSE;
-}
-
-/* They are in the store until the job is over, and take the place of inputs. */
+/* They are in the store until the job is over, and replace inputs of the same path. */
 static gboolean
 add_restart_files (Hashing *hashing, const InfJobPart *part, GError **error)
 {
+  InfFileList *files = hashing->staged->files;
   g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
+  g_autoptr (GHashTable) places = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autofree char *program
+      = hashing->spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (hashing->spec) : NULL;
 
+  for (guint i = 0; i < files->files->len; i++)
+    g_hash_table_insert (places, ((InfListedFile *)files->files->pdata[i])->path,
+                         files->files->pdata[i]);
   for (guint i = 0; outputs && i < outputs->files->len; i++)
     {
       const InfListedFile *left = outputs->files->pdata[i];
+      InfListedFile *file = g_hash_table_lookup (places, left->path);
 
       if (!inf_job_spec_is_restart_file (hashing->spec, left->path)
-          || g_strcmp0 (left->path, hashing->program_place) == 0)
+          || g_strcmp0 (left->path, program) == 0)
         continue;
-      InfListedFile *file = take_place (hashing, left->path, left->kind);
+      if (!file)
+        file = inf_file_list_add (files, left->path, left->kind);
+      g_free (file->target);
+      file->kind = left->kind;
       file->mode = left->mode;
       file->target = g_strdup (left->target);
       file->object = left->object;
+      file->mtime_unix_ns = left->mtime_unix_ns;
+      inf_file_list_copy_parent_times (files, outputs, left->path);
       /* hosts may fetch what is pinned here */
       if (left->kind == INF_LISTED_FILE)
         inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
@@ -239,22 +100,16 @@ static gboolean
 hash_all (Hashing *hashing, GError **error)
 {
   InfStagedFiles *staged = hashing->staged;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (hashing->snapshot, error);
 
-  if (hashing->program_path
-      && !hash_file (hashing, hashing->program_path, &hashing->program, error))
+  if (!snapshot || (hashing->task_path && !add_task (hashing, error)))
     return FALSE;
-  for (guint i = 0; i < hashing->spec->inputs->len; i++)
-    {
-      const InfJobInput *input = hashing->spec->inputs->pdata[i];
-      if (!add_entry (hashing, input->path, input->name, "", error))
-        return FALSE;
-    }
-  for (guint i = 0; i < hashing->spec->commands->len; i++)
-    {
-      const InfJobCommand *command = hashing->spec->commands->pdata[i];
-      if (!add_further_program (hashing, command->program, error))
-        return FALSE;
-    }
+  inf_job_snapshot_pin (snapshot, staged->pins);
+  if (!inf_job_snapshot_copy_large_files (snapshot, hashing->store, staged->pins, hashing->copy,
+                                          error))
+    return FALSE;
+  staged->files = inf_file_list_ref (snapshot->files);
+  staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
   for (guint i = hashing->earlier ? hashing->earlier->len : 0; i > 0; i--)
     if (!add_restart_files (hashing, hashing->earlier->pdata[i - 1], error))
       return FALSE;
@@ -276,34 +131,31 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 /**
  * inf_job_stager_hash_async:
  * @store: where the files go
- * @spec: whose inputs are read, and whose program's object inf_job_stager_hash_finish() fills in
- * @program_path: (nullable): the program to be staged; %NULL for an installed one
+ * @spec: the job's; inf_job_stager_hash_finish() fills in the object of a built-in program
+ * @snapshot: the job's encoded #InfJobSnapshot
  * @earlier: (nullable) (element-type InfJobPart): of inf_job_store_list_earlier_parts()
- * @copy: told how far it is
- * @cancellable: (nullable): gives up between two files
+ * @copy: reports progress and stops the copying
+ * @cancellable: (nullable): discards the result
  * @callback: when all are in the store
  * @user_data: for @callback
  */
 void
-inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, const char *program_path,
-                           GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
-                           GAsyncReadyCallback callback, gpointer user_data)
+inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, GPtrArray *earlier,
+                           InfCopy *copy, GCancellable *cancellable, GAsyncReadyCallback callback,
+                           gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
   Hashing *hashing = g_new0 (Hashing, 1);
 
   hashing->store = inf_store_ref (store);
   hashing->spec = inf_job_spec_ref (spec);
-  hashing->program_path = g_strdup (program_path);
-  if (spec->kind == INF_PROGRAM_OWN)
-    hashing->program_place = inf_job_spec_program_name (spec);
+  hashing->snapshot = g_bytes_ref (snapshot);
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    hashing->task_path = inf_paths_helper (spec->program);
   hashing->earlier = earlier ? g_ptr_array_ref (earlier) : NULL;
   hashing->copy = inf_copy_ref (copy);
-  hashing->cancellable = cancellable; /* the task's */
   hashing->staged = g_new0 (InfStagedFiles, 1);
   hashing->staged->pins = inf_store_pins_new (store);
-  hashing->staged->files = inf_file_list_new ();
-  hashing->places = g_hash_table_new (g_str_hash, g_str_equal);
   g_task_set_task_data (task, hashing, (GDestroyNotify)hashing_free);
   g_task_run_in_thread (task, hash_in_thread);
 }
@@ -323,7 +175,7 @@ inf_job_stager_hash_finish (GAsyncResult *result, GError **error)
 
   if (!g_task_propagate_boolean (G_TASK (result), error))
     return NULL;
-  if (hashing->program_path)
-    hashing->spec->object = hashing->program;
+  if (hashing->task_path)
+    hashing->spec->object = hashing->task;
   return g_steal_pointer (&hashing->staged);
 }

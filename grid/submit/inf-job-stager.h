@@ -14,15 +14,17 @@ G_BEGIN_DECLS
  * @files: what is to lie in /job, besides the program
  * @list: the object that has @files, where a message has no words or no room for them; else all
  * zero
+ * @program_mtime_unix_ns: the modification time of an own program
  */
 typedef struct
 {
   InfStorePins *pins;
   InfFileList *files;
   InfJobObject list;
+  gint64 program_mtime_unix_ns;
 } InfStagedFiles;
 
-void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, const char *program_path,
+void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot,
                                 GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
                                 GAsyncReadyCallback callback, gpointer user_data);
 InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error);

@@ -21,13 +21,14 @@ on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, 
 }
 
 static gboolean
-on_submit (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, InfFakeNode *fake)
+on_submit (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec,
+           const char *copy_id, InfFakeNode *fake)
 {
   inf_fake_node_record (fake, "Submit");
   inf_fake_node_take (&fake->spec, g_variant_ref (spec));
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
-  inf_dbus_jobs1_complete_submit (jobs, invocation, "jobid234567");
+  inf_dbus_jobs1_complete_submit (jobs, invocation, "jobid234567", (const char *[]){ NULL }, 0);
   if (fake->on_submitted)
     fake->on_submitted (fake);
   return TRUE;
@@ -60,7 +61,8 @@ close_input (gpointer user_data)
 
 static gboolean
 on_submit_with_input (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GUnixFDList *fds,
-                      GVariant *spec, GVariant *place, gboolean is_needed, InfFakeNode *fake)
+                      GVariant *spec, GVariant *place, gboolean is_needed, const char *copy_id,
+                      InfFakeNode *fake)
 {
   int fd = g_unix_fd_list_get (fds, g_variant_get_handle (place), NULL);
 
@@ -69,7 +71,7 @@ on_submit_with_input (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GUn
   fake->input_fd = fd;
   fake->input_source
       = g_unix_fd_add_full (G_PRIORITY_DEFAULT, fd, G_IO_IN, on_input, fake, close_input);
-  return on_submit (jobs, invocation, spec, fake);
+  return on_submit (jobs, invocation, spec, copy_id, fake);
 }
 
 static gboolean

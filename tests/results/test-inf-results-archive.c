@@ -30,6 +30,7 @@ add (Fixture *f, InfManifest *manifest, InfManifestHost *host, const char *path,
   InfListedFile file = { .path = (char *)path, .object.size_bytes = strlen (text) };
   int fd = memfd_create ("content", MFD_CLOEXEC);
 
+  file.mtime_unix_ns = 1700000000123456789;
   g_assert_cmpint (write (fd, text, strlen (text)), ==, (gssize)strlen (text));
   g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
   inf_sha256_of_data (text, strlen (text), file.object.sha256);
@@ -111,6 +112,8 @@ read_archive (const char *file)
   int status;
   while ((status = archive_read_next_header (archive, &entry)) == ARCHIVE_OK)
     {
+      if (archive_entry_filetype (entry) == AE_IFDIR)
+        continue;
       gsize size = (gsize)archive_entry_size (entry);
       char *text = g_malloc0 (size + 1);
       g_assert_cmpint (archive_read_data (archive, text, size), ==, (gssize)size);

@@ -56,6 +56,7 @@ system_tests = {
   'inf-internet': [declare_dependency(
     compile_args: '-DWEB_SERVER="' + meson.current_source_dir() / 'web-server.py' + '"')],
   'inf-impostor': [],
+  'inf-inputs': [],
   'inf-join': [identity_dep],
   'inf-killed': [],
   'inf-large-files': [],

@@ -288,7 +288,7 @@ test_runs_again (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Jobs1.GetSpec",
                            g_variant_new_parsed ("({'program': <'taskmult'>, 'nodes': <@u 4>},)"));
   inf_desktop_node_answer (fixture->node, "Jobs1.Submit",
-                           g_variant_new ("(s)", "job5running23456723456723456"));
+                           g_variant_new_parsed ("('job5running23456723456723456', @as [], @u 0)"));
   select_job (fixture, "product of primes");
   activate (fixture, "jobs.run-again");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job4done"));

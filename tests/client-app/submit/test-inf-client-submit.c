@@ -79,7 +79,8 @@ drop (InfClientFixture *fixture, const char *path)
 static void
 test_a_task_is_planned_and_run (InfClientFixture *fixture, gconstpointer data)
 {
-  inf_desktop_node_answer (fixture->node, "Jobs1.Submit", g_variant_new ("(s)", "jobid1"));
+  inf_desktop_node_answer (fixture->node, "Jobs1.Submit",
+                           g_variant_new_parsed ("('jobid1', ['.env', '.git/'], @u 3)"));
   open_ready (fixture);
   g_assert_true (inf_gui_test_shows (
       fixture->root, "0.21 credits a minute · at most 12.60 · leaves you 971.75 or more"));
@@ -93,8 +94,28 @@ test_a_task_is_planned_and_run (InfClientFixture *fixture, gconstpointer data)
                             "'args': <['--generate', '1000000']>"));
   g_assert_nonnull (
       strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Submit"), "'nodes': <uint32 4>"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Skipped 3 inputs: .env, .git/, …"));
   INF_GUI_WAIT (
       inf_gui_test_shows (fixture->root, "It may have been submitted from another computer."));
+}
+
+static void
+test_copying_shows_progress_and_can_be_cancelled (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_desktop_node_hold (fixture->node, "Jobs1.Submit");
+  open_ready (fixture);
+  INF_GUI_WAIT (can_run (fixture));
+  gtk_widget_activate_action (fixture->root, "win.run", NULL);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  g_autofree char *id = inf_client_fixture_get_copy_id (fixture, "Jobs1.Submit");
+  inf_desktop_node_emit (fixture->node, "Copies1.Progress",
+                         g_variant_new ("(stt)", id, (guint64)9500000, (guint64)19000000));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9.1 MiB of 18.1 MiB"));
+  inf_gui_test_click (fixture->root, "Cancel");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Copies1.Cancel"));
+  inf_desktop_node_cancel_held (fixture->node, "Jobs1.Submit");
+  INF_GUI_WAIT (can_run (fixture));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Copying input files"));
 }
 
 static void
@@ -391,6 +412,7 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   ADD ("a-task-is-planned-and-run", test_a_task_is_planned_and_run);
   ADD ("a-refused-job-is-told", test_a_refused_job_is_told);
+  ADD ("copying-can-be-cancelled", test_copying_shows_progress_and_can_be_cancelled);
   ADD ("the-form-is-the-tasks", test_the_form_is_the_tasks);
   ADD ("what-is-wrong-is-marked", test_what_is_wrong_is_marked);
   ADD ("what-can-not-run-says-why", test_what_can_not_run_says_why);

@@ -14,10 +14,10 @@ submit (NodeFixture *fixture, const char *name)
                          name);
   GVariant *spec = g_variant_new_parsed (text);
   g_autoptr (GVariant) reply
-      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv})", spec));
+      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""));
   char *id;
 
-  g_variant_get (reply, "(s)", &id);
+  g_variant_get_child (reply, 0, "s", &id);
   return id;
 }
 
@@ -91,7 +91,7 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
   g_autofree char *id = submit (fixture, "sum");
   g_autoptr (GVariant) spec = get_spec (fixture, "sum-1");
   g_autoptr (GVariant) reply
-      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv})", spec));
+      = node_fixture_call (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""));
   g_autoptr (GVariant) again = get_spec (fixture, "sum-2");
   g_autoptr (GVariant) args = g_variant_lookup_value (spec, "args", NULL);
   g_autofree char *text = g_variant_print (args, FALSE);

@@ -116,7 +116,7 @@ test_tells_of_a_new_one (NodeFixture *fixture, gconstpointer data)
                                       "ResultChanged", INF_BUS_OBJECT_PATH, NULL,
                                       G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &heard, NULL);
   node_fixture_must (fixture, "Jobs1.Submit",
-                     g_variant_new ("(@a{sv})", g_variant_new_parsed (text)));
+                     g_variant_new ("(@a{sv}s)", g_variant_new_parsed (text), ""));
   while (!heard)
     g_main_context_iteration (NULL, TRUE);
   /* it is there when it is told of, with what was printed */
@@ -171,7 +171,7 @@ test_one_that_could_not_be_written_is_kept_later (NodeFixture *fixture, gconstpo
 
   g_assert_true (g_file_set_contents (results, "", 0, NULL));
   node_fixture_must (fixture, "Jobs1.Submit",
-                     g_variant_new ("(@a{sv})", g_variant_new_parsed (text)));
+                     g_variant_new ("(@a{sv}s)", g_variant_new_parsed (text), ""));
   g_autofree char *failed = wait_for_end (fixture, &failed_unkept);
   g_assert_cmpstr (failed, ==, "failed");
   g_assert_nonnull (strstr (failed_unkept, "the result of sum-1 can't be kept"));
@@ -205,9 +205,10 @@ test_much_progress_is_told_seldom (NodeFixture *fixture, gconstpointer data)
                                       G_DBUS_SIGNAL_FLAGS_NONE, on_job_changed, &n_signals, NULL);
   node_fixture_must (
       fixture, "Jobs1.Submit",
-      g_variant_new ("(@a{sv})",
+      g_variant_new ("(@a{sv}s)",
                      g_variant_new_parsed ("{'program': <'/usr/bin/seq'>, 'name': <'sum'>, 'args':"
-                                           " <['-f', '@infinity progress 0.%g x', '60000']>}")));
+                                           " <['-f', '@infinity progress 0.%g x', '60000']>}"),
+                     ""));
   g_autofree char *state = wait_for_end (fixture, &unkept);
   g_assert_cmpstr (state, ==, "done");
   g_assert_cmpuint (n_signals, <=,

@@ -129,6 +129,26 @@ test_links_stay_in_their_folder (void)
     }
 }
 
+static void
+test_extreme_times_are_clamped (void)
+{
+  g_autoptr (InfFileList) list = inf_file_list_new ();
+
+  add_file (list, "d/a")->mtime_unix_ns = G_MININT64;
+  add_file (list, "d/b")->mtime_unix_ns = G_MAXINT64;
+  inf_file_list_set_parent_time (list, "d", -1);
+  g_autoptr (InfFileList) got = send_list (list, NULL);
+  g_assert_cmpint (((InfListedFile *)got->files->pdata[0])->mtime_unix_ns, ==, 0);
+  g_assert_cmpint (((InfListedFile *)got->files->pdata[1])->mtime_unix_ns, ==,
+                   INF_FILE_TIME_MAX_UNIX_NS);
+  g_assert_cmpint (*(gint64 *)g_hash_table_lookup (got->parent_times, "d"), ==, 0);
+  g_assert_cmpint (inf_file_time_from_timespec (&(struct timespec){ G_MAXLONG, 1 }), ==,
+                   INF_FILE_TIME_MAX_UNIX_NS);
+
+  inf_file_list_set_parent_time (list, "../outside", 1);
+  assert_refused (list);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -137,5 +157,6 @@ main (int argc, char **argv)
   g_test_add_func ("/file-list/names", test_names_that_leave_the_folder_are_refused);
   g_test_add_func ("/file-list/one-place", test_one_place_has_one_file);
   g_test_add_func ("/file-list/links", test_links_stay_in_their_folder);
+  g_test_add_func ("/file-list/times", test_extreme_times_are_clamped);
   return g_test_run ();
 }

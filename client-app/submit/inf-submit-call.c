@@ -1,0 +1,68 @@
+#include "client-app/submit/inf-submit-call.h"
+
+#include "common/inf-error.h"
+
+#include <glib/gi18n.h>
+
+/* A toast has one line. */
+#define MAX_NAMED 4
+
+/**
+ * inf_submit_call_begin:
+ * @model: connected to a node
+ * @done: passes its reply and error to inf_submit_call_report()
+ *
+ * Submits a job, which takes as long as the node needs to copy the inputs.
+ *
+ * Returns: (transfer full): the progress of that copy
+ */
+InfCopying *
+inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyingDone done,
+                       gpointer user_data)
+{
+  InfService *service = inf_client_model_get_service (model);
+  InfCopying *copying = inf_copying_new (service);
+
+  inf_copying_begin (copying, inf_service_get_jobs (service), "Submit",
+                     g_variant_new ("(@a{sv}s)", spec, inf_copying_get_id (copying)), done,
+                     user_data);
+  return copying;
+}
+
+/**
+ * inf_submit_call_report:
+ * @reply: (nullable): of Jobs1.Submit
+ * @error: (nullable): why there is no reply
+ *
+ * Shows the error, or the inputs that were skipped.
+ *
+ * Returns: (transfer none) (nullable): the new job's id
+ */
+const char *
+inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
+{
+  g_autofree const char **paths = NULL;
+  g_autoptr (GString) names = g_string_new (NULL);
+  const char *id;
+  guint n_skipped, n_named;
+
+  if (!reply)
+    {
+      if (!g_error_matches (error, INF_ERROR, INF_ERROR_CANCELLED))
+        inf_client_model_report (model, error);
+      return NULL;
+    }
+  g_variant_get (reply, "(&s^a&su)", &id, &paths, &n_skipped);
+  for (n_named = 0; paths[n_named] && n_named < MAX_NAMED; n_named++)
+    g_string_append_printf (names, "%s%s", n_named > 0 ? ", " : "", paths[n_named]);
+  if (n_skipped > n_named)
+    g_string_append (names, ", …");
+  if (n_skipped > 0)
+    {
+      g_autofree char *message
+          = g_strdup_printf (ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", n_skipped),
+                             n_skipped, names->str);
+      inf_client_model_say (model, message);
+    }
+  return id;
+}

@@ -1,0 +1,323 @@
+#include "grid/submit/inf-job-snapshot.h"
+
+#include "common/inf-error.h"
+#include "common/inf-sparse.h"
+#include "common/inf-wire.h"
+#include "grid/submit/inf-input-scan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The encoded file list, the programs (sha256, size), the first one's time, and the large files
+ * (path in /job, local path) */
+#define SNAPSHOT_TYPE "(aya(ayt)xa(say))"
+
+static InfJobSnapshot *
+snapshot_new (InfFileList *files)
+{
+  InfJobSnapshot *snapshot = g_new0 (InfJobSnapshot, 1);
+
+  snapshot->files = inf_file_list_ref (files);
+  snapshot->programs = g_array_new (FALSE, TRUE, sizeof (InfJobObject));
+  snapshot->large_files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  return snapshot;
+}
+
+void
+inf_job_snapshot_free (InfJobSnapshot *snapshot)
+{
+  if (!snapshot)
+    return;
+  inf_file_list_unref (snapshot->files);
+  g_array_unref (snapshot->programs);
+  g_hash_table_unref (snapshot->large_files);
+  g_free (snapshot);
+}
+
+static const InfObjectId *
+get_id (const InfJobObject *object)
+{
+  return (const InfObjectId *)object->sha256;
+}
+
+/* @store: (nullable): receives a copy, which is added to @pins; without it the file is only hashed
+ * @file: receives the object and the modification time */
+static gboolean
+read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *copy,
+           InfListedFile *file, GError **error)
+{
+  int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  InfJobObject *object = &file->object;
+  gboolean is_read = FALSE;
+  struct stat info;
+
+  if (fd < 0 || fstat (fd, &info) != 0)
+    g_set_error_literal (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
+                         g_strerror (errno));
+  else if (!S_ISREG (info.st_mode))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a regular file");
+  else if (store)
+    is_read = inf_store_add_fd (store, fd, copy, (InfObjectId *)object->sha256, &object->size_bytes,
+                                error);
+  else
+    is_read
+        = inf_sparse_copy (fd, -1, G_MAXUINT64, copy, object->sha256, &object->size_bytes, error);
+  if (fd >= 0)
+    close (fd);
+  if (!is_read)
+    {
+      if (inf_copy_advance (copy, 0, NULL))
+        g_prefix_error (error, "cannot copy '%s' for the job: ", source);
+      return FALSE;
+    }
+  file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
+  if (store)
+    inf_store_pins_take (pins, get_id (object));
+  return TRUE;
+}
+
+static const InfListedFile *
+find_file (const InfFileList *list, const char *path)
+{
+  for (guint i = 0; i < list->files->len; i++)
+    if (g_str_equal (((const InfListedFile *)list->files->pdata[i])->path, path))
+      return list->files->pdata[i];
+  return NULL;
+}
+
+/* Comes after the inputs, which include the further programs. */
+static gboolean
+add_program (InfJobSnapshot *snapshot, const InfJobSpec *spec, const char *path, InfStore *store,
+             InfStorePins *pins, InfCopy *copy, GError **error)
+{
+  gboolean is_first = g_str_equal (path, spec->program);
+  InfListedFile program = { 0 };
+
+  if ((!is_first || spec->kind == INF_PROGRAM_OWN)
+      && !read_file (path, store, pins, copy, &program, error))
+    return FALSE;
+  g_array_append_val (snapshot->programs, program.object);
+  if (is_first)
+    {
+      snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
+      return TRUE;
+    }
+  g_autofree char *place = inf_job_spec_find_place (spec, path);
+  const InfListedFile *listed = find_file (snapshot->files, place);
+  if (listed
+      && (listed->kind == INF_LISTED_LINK
+          || inf_object_id_equal (get_id (&listed->object), get_id (&program.object))))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "%s and another file would both be “%s” for the program; rename one of them", path,
+               place);
+  return FALSE;
+}
+
+static const char *
+get_program_path (const InfJobSpec *spec, guint index)
+{
+  return index == 0 ? spec->program
+                    : ((const InfJobCommand *)spec->commands->pdata[index - 1])->program;
+}
+
+static void
+expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
+{
+  struct stat info;
+
+  inf_copy_expect (copy, inf_file_list_count_bytes (files));
+  for (guint i = 0; i <= spec->commands->len; i++)
+    if (g_path_is_absolute (get_program_path (spec, i))
+        && stat (get_program_path (spec, i), &info) == 0)
+      inf_copy_expect (copy, (guint64)info.st_size);
+}
+
+/**
+ * inf_job_snapshot_take:
+ * @spec: a valid spec
+ * @pins: receives the copies, also on failure
+ * @state_dir: this node's state directory, which is skipped
+ * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
+ * @copy: (nullable): reports progress and cancels
+ * @ret_skipped: (out) (transfer full) (element-type utf8): see #InfInputScan
+ * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
+ *
+ * Blocks until the copies are on disk.
+ *
+ * Returns: (transfer full) (nullable): the snapshot
+ */
+InfJobSnapshot *
+inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
+                       const char *state_dir, guint64 max_copy_bytes, InfCopy *copy,
+                       GPtrArray **ret_skipped, GError **error)
+{
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, state_dir, copy, error);
+
+  if (!scan)
+    return NULL;
+  g_autoptr (InfJobSnapshot) snapshot = snapshot_new (scan->files);
+  expect_bytes (spec, scan->files, copy);
+  for (guint i = 0; i < scan->files->files->len; i++)
+    {
+      InfListedFile *file = scan->files->files->pdata[i];
+      const char *source = g_hash_table_lookup (scan->sources, file->path);
+      gboolean is_large = file->object.size_bytes > max_copy_bytes;
+
+      if (file->kind != INF_LISTED_FILE)
+        continue;
+      if (!read_file (source, is_large ? NULL : store, pins, copy, file, error))
+        return NULL;
+      if (is_large)
+        g_hash_table_insert (snapshot->large_files, g_strdup (file->path), g_strdup (source));
+    }
+  for (guint i = 0; i <= spec->commands->len; i++)
+    if (!add_program (snapshot, spec, get_program_path (spec, i), store, pins, copy, error))
+      return NULL;
+  if (!inf_store_pins_sync (pins, error) || !inf_copy_advance (copy, 0, error))
+    return NULL;
+  *ret_skipped = g_ptr_array_ref (scan->skipped);
+  return g_steal_pointer (&snapshot);
+}
+
+/**
+ * inf_job_snapshot_pin:
+ * @pins: receives every object of the snapshot, except the large files
+ */
+void
+inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
+{
+  for (guint i = 0; i < snapshot->programs->len; i++)
+    {
+      const InfJobObject *program = &g_array_index (snapshot->programs, InfJobObject, i);
+      if (inf_job_object_is_known (program))
+        inf_store_pins_add (pins, get_id (program));
+    }
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfListedFile *file = snapshot->files->files->pdata[i];
+      if (file->kind == INF_LISTED_FILE
+          && !g_hash_table_contains (snapshot->large_files, file->path))
+        inf_store_pins_add (pins, get_id (&file->object));
+    }
+}
+
+/**
+ * inf_job_snapshot_copy_large_files:
+ * @pins: receives the copies, also on failure
+ * @copy: (nullable): reports progress and cancels
+ * @error: #INF_ERROR_INVALID if a file has changed since the snapshot; #INF_ERROR_NOT_FOUND;
+ *   #INF_ERROR_TOO_LARGE if the disk is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ *
+ * Blocks until the store has the large files too.
+ */
+gboolean
+inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
+                                   InfStorePins *pins, InfCopy *copy, GError **error)
+{
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfListedFile *file = snapshot->files->files->pdata[i];
+      const char *source = g_hash_table_lookup (snapshot->large_files, file->path);
+      InfListedFile current = { 0 };
+
+      if (!source)
+        continue;
+      /* Another job may have a copy already. */
+      inf_store_pins_add (pins, get_id (&file->object));
+      if (inf_store_owns (store, get_id (&file->object)))
+        continue;
+      inf_copy_expect (copy, file->object.size_bytes);
+      if (!read_file (source, store, pins, copy, &current, error))
+        return FALSE;
+      if (inf_object_id_equal (get_id (&current.object), get_id (&file->object)))
+        continue;
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "input '%s' changed after the job was submitted, and was too large to be copied "
+                   "then; submit the job again",
+                   source);
+      return FALSE;
+    }
+  return TRUE;
+}
+
+/* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
+GBytes *
+inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
+{
+  g_autoptr (GBytes) files = inf_file_list_encode (snapshot->files);
+  GVariantBuilder programs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ayt)"));
+  GVariantBuilder large_files = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(say)"));
+  GHashTableIter iter;
+  gpointer path, source;
+
+  for (guint i = 0; i < snapshot->programs->len; i++)
+    {
+      const InfJobObject *program = &g_array_index (snapshot->programs, InfJobObject, i);
+      g_variant_builder_add (&programs, "(@ayt)",
+                             inf_wire_variant_from_data (program->sha256, sizeof program->sha256),
+                             program->size_bytes);
+    }
+  g_hash_table_iter_init (&iter, snapshot->large_files);
+  while (g_hash_table_iter_next (&iter, &path, &source))
+    g_variant_builder_add (&large_files, "(s^ay)", path, source);
+  g_autoptr (GVariant) value = g_variant_ref_sink (
+      g_variant_new ("(@aya(ayt)xa(say))", inf_wire_variant_from_bytes (files), &programs,
+                     snapshot->program_mtime_unix_ns, &large_files));
+  return g_variant_get_data_as_bytes (value);
+}
+
+static gboolean
+decode_programs (GVariant *programs, InfJobSnapshot *snapshot)
+{
+  for (gsize i = 0; i < g_variant_n_children (programs); i++)
+    {
+      g_autoptr (GVariant) digest = NULL;
+      InfJobObject program;
+      gsize length;
+
+      g_variant_get_child (programs, i, "(@ayt)", &digest, &program.size_bytes);
+      const void *data = g_variant_get_fixed_array (digest, &length, 1);
+      if (length != sizeof program.sha256)
+        return FALSE;
+      memcpy (program.sha256, data, length);
+      g_array_append_val (snapshot->programs, program);
+    }
+  return snapshot->programs->len > 0;
+}
+
+/**
+ * inf_job_snapshot_decode:
+ * @bytes: from inf_job_snapshot_encode(), possibly damaged
+ * @error: #INF_ERROR_CORRUPT
+ *
+ * Returns: (transfer full) (nullable): the snapshot, with at least one entry in its programs
+ */
+InfJobSnapshot *
+inf_job_snapshot_decode (GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) value = g_variant_ref_sink (
+      g_variant_new_from_bytes (G_VARIANT_TYPE (SNAPSHOT_TYPE), bytes, FALSE));
+  g_autoptr (GVariant) list = NULL, programs = NULL;
+  g_autoptr (GVariantIter) large_files = NULL;
+  gint64 mtime_unix_ns;
+  char *path, *source;
+
+  g_variant_get (value, "(@ay@a(ayt)xa(say))", &list, &programs, &mtime_unix_ns, &large_files);
+  g_autoptr (GBytes) encoded = inf_wire_bytes_from_variant (list);
+  g_autoptr (InfFileList) files = inf_file_list_decode (encoded, NULL);
+  g_autoptr (InfJobSnapshot) snapshot = files ? snapshot_new (files) : NULL;
+  if (!snapshot || !decode_programs (programs, snapshot))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
+                           "the list of the job's inputs is damaged; submit the job again");
+      return NULL;
+    }
+  snapshot->program_mtime_unix_ns = mtime_unix_ns;
+  while (g_variant_iter_next (large_files, "(s^ay)", &path, &source))
+    g_hash_table_insert (snapshot->large_files, path, source);
+  return g_steal_pointer (&snapshot);
+}

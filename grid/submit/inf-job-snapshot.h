@@ -1,0 +1,46 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "discovery/files/inf-store-pins.h"
+#include "grid/job/inf-file-list.h"
+
+G_BEGIN_DECLS
+
+/* Larger inputs are hashed at submission, and copied only when the job has hosts. */
+#define INF_JOB_SNAPSHOT_MAX_COPY_BYTES ((guint64)1 << 30)
+
+/**
+ * InfJobSnapshot:
+ * @files: the contents of /job, except the first program
+ * @programs: (element-type InfJobObject): the first program, then those of the spec's commands.
+ *   All zero for a built-in or installed program
+ * @program_mtime_unix_ns: of the first program, if it is the user's own
+ * @large_files: (element-type utf8 filename): the path in /job → the local path, for each of @files
+ *   that was hashed but not copied
+ *
+ * A job's programs and inputs as they were at submission. Every attempt starts from these. The
+ * contents are objects in the store.
+ */
+typedef struct
+{
+  InfFileList *files;
+  GArray *programs;
+  gint64 program_mtime_unix_ns;
+  GHashTable *large_files;
+} InfJobSnapshot;
+
+InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
+                                       const char *state_dir, guint64 max_copy_bytes, InfCopy *copy,
+                                       GPtrArray **ret_skipped, GError **error);
+void inf_job_snapshot_free (InfJobSnapshot *snapshot);
+
+void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
+gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
+                                            InfStorePins *pins, InfCopy *copy, GError **error);
+
+GBytes *inf_job_snapshot_encode (const InfJobSnapshot *snapshot);
+InfJobSnapshot *inf_job_snapshot_decode (GBytes *bytes, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSnapshot, inf_job_snapshot_free)
+
+G_END_DECLS

@@ -1,0 +1,329 @@
+#include "common/inf-error.h"
+#include "common/inf-tree.h"
+#include "grid/submit/inf-job-snapshot.h"
+#include "grid/submit/inf-job-stager.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+
+#define MAX_COPY_BYTES 100
+
+typedef struct
+{
+  char *dir;
+  char *state_dir;
+  InfStore *store;
+  InfStorePins *pins;
+  InfCopy *copy;
+  InfJobSpec *spec;
+  GPtrArray *skipped;
+} Fixture;
+
+static void
+shell (Fixture *fixture, const char *script)
+{
+  const char *argv[] = { "/bin/sh", "-ec", script, NULL };
+  int status;
+
+  g_assert_true (g_spawn_sync (fixture->dir, (char **)argv, NULL, G_SPAWN_DEFAULT, NULL, NULL, NULL,
+                               NULL, &status, NULL));
+  g_assert_cmpint (status, ==, 0);
+}
+
+static void
+set_up (Fixture *fixture, gconstpointer data)
+{
+  fixture->dir = g_dir_make_tmp ("infinity-snapshot-XXXXXX", NULL);
+  fixture->state_dir = g_build_filename (fixture->dir, "state", NULL);
+  g_autofree char *objects = g_build_filename (fixture->state_dir, "objects", NULL);
+  g_autofree char *program = g_build_filename (fixture->dir, "case", "solve", NULL);
+  fixture->store = inf_store_new (objects, NULL);
+  fixture->pins = inf_store_pins_new (fixture->store);
+  fixture->copy = inf_copy_new ();
+  fixture->spec = inf_job_spec_new (INF_PROGRAM_OWN, program);
+  shell (fixture, "mkdir case; echo old >case/solve");
+}
+
+static gboolean
+is_store_empty (Fixture *fixture)
+{
+  g_autoptr (GArray) objects = inf_store_list (fixture->store);
+  g_autofree char *tmp = g_build_filename (fixture->state_dir, "objects", "tmp", NULL);
+  g_autoptr (GDir) dir = g_dir_open (tmp, 0, NULL);
+
+  return objects->len == 0 && !g_dir_read_name (dir);
+}
+
+/* Every test also checks that the copies are released. */
+static void
+tear_down (Fixture *fixture, gconstpointer data)
+{
+  inf_store_pins_free (fixture->pins);
+  while (!is_store_empty (fixture))
+    g_thread_yield ();
+  g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
+  inf_job_spec_unref (fixture->spec);
+  inf_copy_unref (fixture->copy);
+  inf_store_unref (fixture->store);
+  g_assert_true (inf_tree_remove (fixture->dir, NULL));
+  g_free (fixture->state_dir);
+  g_free (fixture->dir);
+}
+
+static void
+add_input (Fixture *fixture, const char *name, const char *relative)
+{
+  g_autofree char *path = g_canonicalize_filename (relative, fixture->dir);
+
+  inf_job_spec_add_input (fixture->spec, name, path);
+}
+
+/* Returns: (transfer full) (nullable): the encoded snapshot */
+static GBytes *
+take (Fixture *fixture, GError **error)
+{
+  g_autoptr (InfJobSnapshot) snapshot
+      = inf_job_snapshot_take (fixture->spec, fixture->store, fixture->pins, fixture->state_dir,
+                               MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
+
+  return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
+}
+
+static void
+on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  *(GAsyncResult **)user_data = g_object_ref (result);
+}
+
+static InfStagedFiles *
+stage (Fixture *fixture, GBytes *snapshot, GError **error)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_job_stager_hash_async (fixture->store, fixture->spec, snapshot, NULL, fixture->copy, NULL,
+                             on_staged, &result);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  return inf_job_stager_hash_finish (result, error);
+}
+
+static void
+assert_stored (Fixture *fixture, const InfJobObject *object, const char *expected)
+{
+  g_autofree char *path = inf_store_get_path (fixture->store, (const InfObjectId *)object->sha256);
+  g_autofree char *content = NULL;
+
+  g_assert_true (g_file_get_contents (path, &content, NULL, NULL));
+  g_assert_cmpstr (content, ==, expected);
+}
+
+static void
+assert_sends (Fixture *fixture, const char *expected_files, const char *expected_skipped)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) bytes = take (fixture, &error);
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  g_assert_no_error (error);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, &error);
+  g_assert_no_error (error);
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfListedFile *file = snapshot->files->files->pdata[i];
+
+      g_string_append_printf (text, "%s%s%s", i > 0 ? " " : "", file->path,
+                              file->kind == INF_LISTED_DIRECTORY ? "/"
+                              : file->mode & 0100                ? "*"
+                                                                 : "");
+      if (file->target)
+        g_string_append_printf (text, "->%s", file->target);
+    }
+  g_assert_cmpstr (text->str, ==, expected_files);
+  g_ptr_array_add (fixture->skipped, NULL);
+  g_autofree char *skipped = g_strjoinv (" ", (char **)fixture->skipped->pdata);
+  g_assert_cmpstr (skipped, ==, expected_skipped);
+}
+
+static void
+assert_refused (Fixture *fixture, InfError code, const char *message)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (take (fixture, &error));
+  g_assert_error (error, INF_ERROR, (int)code);
+  g_assert_nonnull (strstr (error->message, message));
+}
+
+static void
+test_later_changes_have_no_effect (Fixture *fixture, gconstpointer data)
+{
+  guint64 done_bytes, total_bytes;
+
+  shell (fixture, "echo 1 >case/in; touch -d @1000.5 case/in; touch -d @7 case/solve");
+  add_input (fixture, ".", "case");
+  g_autoptr (GBytes) bytes = take (fixture, NULL);
+  inf_copy_look (fixture->copy, &done_bytes, &total_bytes);
+  g_assert_cmpuint (done_bytes, ==, 6);
+  g_assert_cmpuint (total_bytes, ==, 6);
+  shell (fixture, "echo 2 >case/in; echo new >case/solve; touch case/more");
+
+  g_autoptr (InfStagedFiles) staged = stage (fixture, bytes, NULL);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, NULL);
+  const InfListedFile *file = staged->files->files->pdata[0];
+  g_assert_cmpuint (staged->files->files->len, ==, 1);
+  assert_stored (fixture, &file->object, "1\n");
+  assert_stored (fixture, &g_array_index (snapshot->programs, InfJobObject, 0), "old\n");
+  g_assert_cmpint (file->mtime_unix_ns, ==, 1000500000000);
+  g_assert_cmpint (staged->program_mtime_unix_ns, ==, 7000000000);
+}
+
+static void
+test_a_large_file_is_copied_later (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "seq 1000 >large");
+  add_input (fixture, "large", "large");
+  g_autoptr (GBytes) bytes = take (fixture, NULL);
+  g_autoptr (GArray) objects = inf_store_list (fixture->store);
+  g_assert_cmpuint (objects->len, ==, 1);
+
+  shell (fixture, "touch large");
+  g_autoptr (InfStagedFiles) staged = stage (fixture, bytes, NULL);
+  const InfListedFile *file = staged->files->files->pdata[0];
+  g_assert_true (inf_store_owns (fixture->store, (const InfObjectId *)file->object.sha256));
+}
+
+static void
+test_a_changed_large_file_fails (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GError) error = NULL;
+
+  shell (fixture, "seq 1000 >large; touch -d @5 large");
+  add_input (fixture, "large", "large");
+  g_autoptr (GBytes) bytes = take (fixture, NULL);
+  shell (fixture, "seq 1000 | tr 1 2 >large; touch -d @5 large");
+  g_assert_null (stage (fixture, bytes, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  g_assert_nonnull (strstr (error->message, "large' changed after the job was submitted"));
+}
+
+static void
+test_a_folder_is_as_the_program_sees_it (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p case/0 case/system far/lib; echo 3 >mesh-3; echo 4 >far/up; cd case;"
+                  "touch mesh system/help; chmod +x system/help; mkfifo pipe;"
+                  "ln -s system latest; ln -s ../mesh-3 shared; ln -s /no/such/file gone;"
+                  "ln -s ../far/lib lib; ln -s ../up ../far/lib/up");
+  add_input (fixture, ".", "case");
+  add_input (fixture, "mesh", "mesh-3");
+  assert_sends (fixture, "0/ latest->system lib/up mesh shared system/help*", "");
+}
+
+static void
+test_private_files_are_skipped (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "cd case; mkdir -p .git .hg .svn a/b/__pycache__ a/.ssh a/.gnupg;"
+                  "touch .git/config .env .envrc a/.env a/.git a/b/__pycache__/x.pyc a/kept;"
+                  "echo '!.env' >.infinityignore");
+  add_input (fixture, ".", "case");
+  assert_sends (fixture, ".envrc .infinityignore a/b/ a/kept",
+                ".env .git/ .hg/ .svn/ a/.env a/.git a/.gnupg/ a/.ssh/ a/b/__pycache__/");
+}
+
+static void
+test_links_disclose_nothing (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p home/.ssh dotfiles/keys other/.git;"
+                  "touch home/.ssh/id dotfiles/keys/key other/kept state/identity case/.env;"
+                  "ln -s ../dotfiles/keys home/.gnupg; ln -s home/.gnupg/key hop;"
+                  "ln -s home/.ssh plain; cd case; ln -s ../home/.ssh a; ln -s ../plain/id b;"
+                  "ln -s ../hop c; ln -s .env d; ln -s ../other e; ln -s ../state f;"
+                  "ln -s ../state/identity g");
+  add_input (fixture, ".", "case");
+  assert_sends (fixture, "e/kept", ".env a/ b c d f/ g e/.git/");
+}
+
+static void
+test_named_paths_are_sent (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "cd case; mkdir .git; touch .env .git/config .git/.env big.dat;"
+                  "printf 'big.dat\\nsolve\\n.infinityignore' >.infinityignore");
+  add_input (fixture, ".env", "case/.env");
+  add_input (fixture, ".", "case");
+  add_input (fixture, ".git", "case/.git");
+  add_input (fixture, "big.dat", "case/big.dat");
+  assert_sends (fixture, ".env .git/config big.dat", ".infinityignore .git/.env");
+}
+
+static void
+test_ignore_files_nest (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "printf '*.o\\n/case/top\\n.infinityignore' >.infinityignore; cd case;"
+                  "mkdir a b build; printf 'build/\\n!build/x' >.infinityignore;"
+                  "printf '!*.o\\n/local' >a/.infinityignore;"
+                  "touch top x.o build/x a/top a/x.o a/local a/build b/x.o b/local");
+  add_input (fixture, ".", "case");
+  assert_sends (fixture, "a/build a/top a/x.o b/local",
+                ".infinityignore build/ top x.o a/.infinityignore a/local b/x.o");
+}
+
+static void
+test_an_unreadable_ignore_file_is_an_error (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkfifo case/.infinityignore");
+  add_input (fixture, ".", "case");
+  assert_refused (fixture, INF_ERROR_FAILED, ".infinityignore");
+}
+
+static void
+test_a_missing_input_is_an_error (Fixture *fixture, gconstpointer data)
+{
+  add_input (fixture, "in", "absent");
+  assert_refused (fixture, INF_ERROR_NOT_FOUND, "absent");
+}
+
+static void
+test_a_file_cannot_replace_a_directory (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir case/d; touch case/d/x file");
+  add_input (fixture, ".", "case");
+  add_input (fixture, "d", "file");
+  assert_refused (fixture, INF_ERROR_INVALID, "“d” is a directory");
+}
+
+static void
+test_copying_can_be_cancelled (Fixture *fixture, gconstpointer data)
+{
+  inf_copy_cancel (fixture->copy);
+  assert_refused (fixture, INF_ERROR_CANCELLED, "cancelled");
+}
+
+static void
+test_damage_is_an_error (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GBytes) bytes = g_bytes_new_static ("damaged", 7);
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (stage (fixture, bytes, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+#define ADD(path, func) g_test_add ("/job-snapshot/" path, Fixture, NULL, set_up, func, tear_down)
+  ADD ("later-changes", test_later_changes_have_no_effect);
+  ADD ("large-file", test_a_large_file_is_copied_later);
+  ADD ("changed-large-file", test_a_changed_large_file_fails);
+  ADD ("folder", test_a_folder_is_as_the_program_sees_it);
+  ADD ("private-files", test_private_files_are_skipped);
+  ADD ("links", test_links_disclose_nothing);
+  ADD ("named-paths", test_named_paths_are_sent);
+  ADD ("nested-ignore-files", test_ignore_files_nest);
+  ADD ("unreadable-ignore-file", test_an_unreadable_ignore_file_is_an_error);
+  ADD ("missing-input", test_a_missing_input_is_an_error);
+  ADD ("file-and-directory", test_a_file_cannot_replace_a_directory);
+  ADD ("cancel", test_copying_can_be_cancelled);
+  ADD ("damage", test_damage_is_an_error);
+  return g_test_run ();
+}
