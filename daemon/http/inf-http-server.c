@@ -14,6 +14,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#define IGNORE_LEAKS(statement) (__lsan_disable (), (statement), __lsan_enable ())
+#else
+#define IGNORE_LEAKS(statement) (statement)
+#endif
+
 #define JSON_TYPE "application/json"
 #define OWN_SOCKET "inf-own-socket"
 
@@ -620,11 +627,32 @@ read_port (SoupServer *soup)
   return (guint16)port;
 }
 
+/* If the port is taken, any free one is used. */
+static gboolean
+start_listening (InfHttpServer *server, const InfHttpPlace *place, GError **error)
+{
+  g_autoptr (GError) local_error = NULL;
+
+  if (!listen_at (server, place, place->port, &local_error))
+    {
+      if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
+        {
+          g_propagate_error (error, g_steal_pointer (&local_error));
+          return FALSE;
+        }
+      if (!listen_at (server, place, 0, error))
+        return FALSE;
+    }
+  let_more_wait (server->soup);
+  server->port = read_port (server->soup);
+  return TRUE;
+}
+
 /* What it is made of belongs to its thread, which does not run yet, or no more. */
 static gboolean
 open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
 {
-  g_autoptr (GError) local_error = NULL;
+  gboolean is_listening;
 
   server->soup = g_object_new (SOUP_TYPE_SERVER, "raw-paths", TRUE, "tls-certificate",
                                place ? place->certificate : NULL, NULL);
@@ -638,20 +666,11 @@ open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
   g_signal_connect (server->soup, "request-aborted", G_CALLBACK (on_done), server);
   if (!place)
     return TRUE;
-  if (!listen_at (server, place, place->port, &local_error))
-    {
-      if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
-        {
-          g_propagate_error (error, g_steal_pointer (&local_error));
-          return FALSE;
-        }
-      if (!listen_at (server, place, 0, error))
-        return FALSE;
-    }
-  let_more_wait (server->soup);
-  server->leaks = inf_soup_leaks_new ();
-  server->port = read_port (server->soup);
-  return TRUE;
+  /* libsoup 3.2 never frees the address of a listening socket, and offers no way to reach it. */
+  IGNORE_LEAKS (is_listening = start_listening (server, place, error));
+  if (is_listening)
+    server->leaks = inf_soup_leaks_new ();
+  return is_listening;
 }
 
 /* Up to 3.6.5, libsoup frees a connection under its handshake, which then ends and uses it. */

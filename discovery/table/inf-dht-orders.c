@@ -619,8 +619,10 @@ typedef struct
 static void merge_with (Merger *merger, const InfDhtState *state);
 
 static void
-merger_free (Merger *merger)
+merger_free (gpointer data)
 {
+  Merger *merger = data;
+
   inf_dht_item_clear (&merger->offered);
   g_free (merger->key);
   g_free (merger);
@@ -637,7 +639,7 @@ on_merged (const InfDhtOutcome *outcome, gpointer user_data)
       return;
     }
   on_put (outcome, merger->call);
-  merger_free (merger);
+  g_hash_table_remove (merger->dht->mergers, merger);
 }
 
 static void
@@ -655,7 +657,7 @@ merge_with (Merger *merger, const InfDhtState *state)
   if (!value)
     {
       inf_link_call_return_error (merger->call, error);
-      merger_free (merger);
+      g_hash_table_remove (merger->dht->mergers, merger);
       return;
     }
   g_auto (InfDhtOrder) order = {
@@ -679,6 +681,7 @@ begin_merger (InfDht *self, InfLinkCall *call, const InfDhtOrder *order)
   merger->call = call;
   merger->key = g_strdup (order->key);
   inf_dht_item_open (&merger->offered, order->key, order->item, NULL);
+  g_hash_table_add (self->mergers, merger);
   merge_with (merger, &(InfDhtState){ 0 });
 }
 
@@ -834,6 +837,7 @@ void
 inf_dht_orders_start (InfDht *dht)
 {
   dht->watches = g_ptr_array_new_with_free_func (watch_free);
+  dht->mergers = g_hash_table_new_full (NULL, NULL, merger_free, NULL);
   inf_links_add_method (dht->links, INF_DHT_METHOD_WATCH, INF_LINK_METHOD_MEMBERS, on_watch,
                         inf_dht_ref (dht), (GDestroyNotify)inf_dht_unref);
   inf_links_add_method (dht->links, INF_DHT_METHOD_ORDER, INF_LINK_METHOD_MEMBERS, on_order,

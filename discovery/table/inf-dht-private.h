@@ -33,6 +33,7 @@ G_BEGIN_DECLS
  * @local_votes: what this node asks of itself
  * @early: of GTask: what was asked for before the store was read
  * @watches: calls that wait for a key to change
+ * @mergers: the set of merging puts in progress; the core drops unfinished ones without a callback
  * @n_waiting_calls: those of this node that do so, here or elsewhere
  * @merged_prefix: (nullable): of the keys that @merge is for
  * @proof: (nullable): that this epoch was decided on
@@ -71,6 +72,7 @@ struct _InfDht
   gboolean is_voting;
   GPtrArray *early;
   GPtrArray *watches;
+  GHashTable *mergers;
   guint n_waiting_calls;
   const char *merged_prefix;
   InfDhtMergeFunc merge;

@@ -62,6 +62,7 @@ inf_dht_unref (InfDht *dht)
   g_clear_pointer (&dht->early, g_ptr_array_unref);
   g_hash_table_unref (dht->peers);
   g_hash_table_unref (dht->backlog);
+  g_clear_pointer (&dht->mergers, g_hash_table_unref);
   g_clear_pointer (&dht->watches, g_ptr_array_unref);
   inf_keypair_unref (dht->keypair);
   inf_grid_unref (dht->grid);

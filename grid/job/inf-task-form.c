@@ -323,6 +323,23 @@ parse_group (InfTaskForm *form, const char *group, GError **error)
   return parameter != NULL;
 }
 
+/* Values are read later, when an invalid escape sequence can no longer be reported. */
+static gboolean
+check_escapes (GKeyFile *file, const char *group, GError **error)
+{
+  g_auto (GStrv) keys = g_key_file_get_keys (file, group, NULL, NULL);
+
+  for (guint i = 0; keys && keys[i]; i++)
+    {
+      g_autoptr (GError) reason = NULL;
+      g_autofree char *value = g_key_file_get_string (file, group, keys[i], &reason);
+
+      if (reason)
+        return refuse (error, "[%s] %s: %s", group, keys[i], reason->message);
+    }
+  return TRUE;
+}
+
 static gboolean
 parse_groups (InfTaskForm *form, GError **error)
 {
@@ -336,7 +353,7 @@ parse_groups (InfTaskForm *form, GError **error)
   form->restart_files = get_optional (form->file, TASK_GROUP, "RestartFiles");
   form->icon = get_optional (form->file, TASK_GROUP, "Icon");
   for (guint i = 0; groups[i]; i++)
-    if (!parse_group (form, groups[i], error))
+    if (!check_escapes (form->file, groups[i], error) || !parse_group (form, groups[i], error))
       return FALSE;
   for (guint i = 0; i < form->parameters->len; i++)
     if (!check_parameter (form, form->parameters->pdata[i], error))

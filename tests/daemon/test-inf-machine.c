@@ -1,4 +1,5 @@
 #include "daemon/inf-machine.h"
+#include "tests/isolated-dirs.h"
 
 static void
 test_a_machine_has_cores_memory_and_names (void)

@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "results/inf-results.h"
+#include "tests/isolated-dirs.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
