@@ -2,7 +2,7 @@ project('infinity', 'c',
   version: '0.1.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
-  default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized'])
+  default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true'])
 
 cc = meson.get_compiler('c')
 prefix = get_option('prefix')
@@ -49,8 +49,8 @@ add_project_arguments(
 add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 
 # FORTIFY needs optimization and hides errors from AddressSanitizer. A packager's own level is kept.
-if (get_option('optimization') not in ['plain', '0'] and not get_option('sanitize')
-    and not ' '.join(get_option('c_args')).contains('_FORTIFY_SOURCE'))
+is_fortified = get_option('optimization') not in ['plain', '0'] and not get_option('sanitize')
+if is_fortified and not ' '.join(get_option('c_args')).contains('_FORTIFY_SOURCE')
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
 endif
 

@@ -3,3 +3,6 @@ test('install', find_program('python3'),
   args: [files('test-install.py'), meson.project_build_root(), prefix, has_apps.to_string(),
     find_program('meson').full_path()],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 90)
+
+test('hardening', find_program('test-hardening.sh'),
+  args: [is_fortified.to_string('yes', 'no'), infinityd, infinity_exe, infinity_sandbox], suite: 'unit')
