@@ -13,7 +13,7 @@ for path in /*; do
     *) [ ! -d "$path" ] || binds+=(--dev-bind "$path" "$path") ;;
   esac
 done
-ours=(/var/tmp /etc/hosts /etc/resolv.conf ${CCACHE_DIR:+"$CCACHE_DIR"})
+ours=(/var/tmp /etc/hosts /etc/resolv.conf)
 # Who isn't root is somebody of this machine's; root may be about to install packages, which want users of the tree's own.
 [ "$(id -u)" = 0 ] || ours+=(/etc/passwd /etc/group)
 for path in "${ours[@]}"; do binds+=(--dev-bind-try "$path" "$path"); done

@@ -25,6 +25,7 @@ client_test_dep = declare_dependency(link_with: client_test_lib,
 client_gui_env = gui_env
 client_gui_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets' / 'apps')
 
+client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf-job-page']
 if xvfb_run.found()
   foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
       'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',
@@ -33,7 +34,8 @@ if xvfb_run.found()
     test(name, xvfb_run,
       args: [gui_command,
         executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_test_dep)],
-      suite: 'gui', protocol: 'tap', env: client_gui_env, depends: app_schemas, timeout: 180)
+      suite: ['gui', name in client_long ? 'long' : []], protocol: 'tap', env: client_gui_env,
+      depends: app_schemas, timeout: 180)
   endforeach
 endif
 
@@ -44,7 +46,7 @@ executable('jobs-probe', 'jobs-probe.c', dependencies: client_test_dep)
 client_node = executable('client-node', 'client-node.c', dependencies: client_test_dep)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
   test('client-accessible', xvfb_run,
-    args: [session_command, files('test-client-accessible.py'), infinity_client, client_node],
+    args: [python_gi.full_path(), files('test-client-accessible.py'), infinity_client, client_node],
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif
 

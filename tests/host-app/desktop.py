@@ -1,6 +1,6 @@
 """An app on a private display, driven as assistive technology drives it: by roles and names.
 
-A program that uses this runs under `xvfb-run` and `dbus-run-session`.
+A program that uses this runs under `session.sh`.
 """
 
 import contextlib

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 ASKED = re.compile(r"^@(\w+) (.*)$")
-SESSION = ["xvfb-run", "-a", "-s", "-screen 0 1280x1024x24 -nolisten tcp -noreset", "dbus-run-session", "--"]
+SESSION = [os.path.join(os.path.dirname(os.path.realpath(__file__)), "session.sh")]
 
 
 class Lab:

@@ -24,7 +24,8 @@ if xvfb_run.found()
     test(name, xvfb_run,
       args: [gui_command,
         executable('test-' + name, 'test-' + name + '.c', dependencies: host_test_dep)],
-      suite: 'gui', protocol: 'tap', env: host_gui_env, depends: app_schemas, timeout: 180)
+      suite: ['gui', name == 'inf-host-window' ? 'long' : []], protocol: 'tap', env: host_gui_env,
+      depends: app_schemas, timeout: 180)
   endforeach
 endif
 
@@ -38,7 +39,7 @@ dbus_run_session = find_program('dbus-run-session', required: false)
 python_gi = find_program('/usr/bin/python3', 'python3')
 has_atspi = run_command(python_gi, '-c',
   'import gi; gi.require_version("Atspi", "2.0")', check: false).returncode() == 0
-session_command = gui_command + [dbus_run_session.full_path(), '--', python_gi.full_path()]
+desktop_session = find_program('session.sh')
 session_env = test_env
 session_env.set('GDK_BACKEND', 'x11')
 session_env.set('GSK_RENDERER', 'cairo')
@@ -48,7 +49,7 @@ session_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
   test('host-accessible', xvfb_run,
-    args: [session_command, files('test-host-accessible.py'), infinity_host, host_node],
+    args: [python_gi.full_path(), files('test-host-accessible.py'), infinity_host, host_node],
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif
 
@@ -57,7 +58,7 @@ gnome_keyring = find_program('gnome-keyring-daemon', required: false)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi and gnome_keyring.found()
   test('host-desktop', python_gi,
     args: [files('test-host-desktop.py'), infinity_host, infinity_exe, desktop_files['host']],
-    suite: 'gui', protocol: 'tap', env: session_env, depends: [app_schemas, infinityd], timeout: 180)
+    suite: ['gui', 'long'], protocol: 'tap', env: session_env, depends: [app_schemas, infinityd], timeout: 180)
 endif
 
 # what the test of tests/system drives

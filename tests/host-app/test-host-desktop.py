@@ -22,7 +22,7 @@ from gi.repository import Gio, GLib
 APP = "org.infinitygrid.Host"
 PASSPHRASE = "correct horse battery"
 INVITE = "infinity:aebagbafaydqqcikbmga2dqpcaireeyuculbogazdinryhi6d4"
-SESSION = ["xvfb-run", "-a", "-s", "-screen 0 1280x1024x24 -nolisten tcp -noreset", "dbus-run-session", "--"]
+SESSION = [os.path.join(os.path.dirname(os.path.realpath(__file__)), "session.sh")]
 
 
 def make_home(home, infinity_host, desktop_file):

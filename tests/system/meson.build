@@ -28,7 +28,9 @@ grid_faulty_host = executable('grid-faulty-host', '../../daemon/infinityd.c', 'f
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)
 grid_liar = executable('grid-liar', 'fixture/grid-liar.c', dependencies: gossip_dep)
-grid_payload = executable('grid-payload', 'fixture/grid-payload.c')
+# It stands for a user's program, and forks thousands of times, which is too slow with a sanitizer.
+grid_payload = executable('grid-payload', 'fixture/grid-payload.c',
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_stranger = executable('grid-stranger', 'fixture/grid-stranger.c', dependencies: ssh_dep)
 # a node whose table does not wait for minutes before members come and go
@@ -85,6 +87,13 @@ system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, gr
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-contract', 'inf-run']
 # promise times, so that ./dev test lets nothing that computes run beside them
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
+# left out of a plain ./dev test
+long = ['inf-chat-faults', 'inf-crowded', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
+  'inf-large-files', 'inf-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
+  'inf-table-faults', 'inf-udp-blocked']
+# the lab tests that .ci/run repeats under the sanitizers
+sanitized = ['inf-chat', 'inf-crash', 'inf-files', 'inf-hostile', 'inf-http', 'inf-internet', 'inf-killed', 'inf-run',
+  'inf-table']
 
 system_programs = {}
 foreach name, deps : system_tests
@@ -94,7 +103,7 @@ foreach name, deps : system_tests
   test_name = name.replace('inf-', 'grid-')
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
-      name in timed ? 'timed' : []],
+      name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-habits', 'inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach
@@ -102,7 +111,7 @@ endforeach
 # a grid of two releases of Debian
 test('grid-debians',
   executable('test-inf-debians', 'test-inf-debians.c', dependencies: grid_fixture_dep),
-  suite: 'lab', protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
 # each family of MPI features on two hosts, with this machine's Open MPI and with Debian 13's
 mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_dep, threads_dep])
@@ -153,11 +162,11 @@ test('grid-internet-slow', system_programs['inf-internet'], args: ['-m', 'slow',
 # a host as its owner sees it
 if has_apps and host_lab_test
   test('grid-host-app', python_gi, args: [host_lab_command, grid_payload],
-    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_host, app_schemas])
   # who gets another machine
   test('grid-host-move', python_gi, args: host_move_command,
-    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [grid_programs, infinity_host, app_schemas])
   # and a grid as one who runs jobs on it sees it
   test('grid-client-app', python_gi, args: client_lab_command,
@@ -165,11 +174,11 @@ if has_apps and host_lab_test
     depends: [system_depends, infinity_client, app_schemas])
   test('grid-client-work', python_gi,
     args: [client_work_command, task_programs[0], reference_sum_product, grid_payload],
-    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
     priority: 1) # the longest
   # two people who use them
   test('grid-chat-apps', python_gi, args: chat_apps_command,
-    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, infinity_host, app_schemas])
 endif

@@ -8,7 +8,7 @@ test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinit
 
 # A machine boots for it; the first time, its disk has to be made.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
-  suite: 'vm', protocol: 'tap', env: test_env, timeout: 300, priority: 2,
+  suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 300, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, grid_payload])
 
 # These try what `./dev package --image` has made, and are skipped without it.

@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""Runs Meson's tests in groups, each with the parallelism that suits it, and prints one summary.
+
+`./dev test` and `./dev sanitize` call this after they have built the tree.
+"""
+
+import argparse
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+
+SOURCE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+N_CORES = len(os.sched_getaffinity(0))
+NOT_BY_DEFAULT = {"long", "slow"}
+PASSED = {"OK", "EXPECTEDFAIL"}
+PROGRESS_LINE = re.compile(r" *\d+/\d+ \S+(?: / | - )(?:infinity:)?(.*)")
+MESON_SUMMARY = re.compile(r"Summary of Failures:$|Ok: +\d+ *$")
+SKIPPED_CASE = re.compile(r"^ok \d+ (?:- )?(.*?) *# SKIP *(.*)", re.MULTILINE)
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(prog="./dev test", description=__doc__)
+    parser.add_argument("--build-dir", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--timeout-multiplier", required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--no-namespaces", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--all", action="store_true", help="include the suites 'long' and 'slow'")
+    parser.add_argument("suites", nargs="*", metavar="SUITE", help="run only these suites, in full")
+    return parser, parser.parse_args()
+
+
+def select_tests(parser, options):
+    """Returns the suites of each test to run, by the test's name."""
+    with open(os.path.join(options.build_dir, "meson-info", "intro-tests.json"), encoding="utf-8") as file:
+        tests = {test["name"]: {suite.split(":")[-1] for suite in test["suite"]} for test in json.load(file)}
+    known = set().union(*tests.values())
+    for suite in options.suites:
+        if suite not in known:
+            parser.error(f"unknown suite '{suite}'; the suites are: {', '.join(sorted(known))}")
+    if options.suites:
+        return {name: suites for name, suites in tests.items() if suites & set(options.suites)}
+    return {name: suites for name, suites in tests.items() if options.all or not suites & NOT_BY_DEFAULT}
+
+
+def group_of(suites, has_namespaces):
+    if not has_namespaces and "namespaces" in suites:
+        return "vm"
+    if not suites & {"lab", "slow", "vm"}:
+        return "local"
+    if not has_namespaces:
+        return "unavailable"
+    return "timed" if "timed" in suites else "apps" if "gui" in suites else "labs"
+
+
+class Run:
+    """The results so far, as Meson's log has them."""
+
+    def __init__(self, options, n_tests):
+        self.options = options
+        self.n_tests = n_tests
+        self.n_finished = 0
+        self.results = []
+
+    def run_group(self, group, names, n_processes, wrapper=(), multiplier=None):
+        log = os.path.join(self.options.build_dir, "meson-logs", f"testlog-{group}.json")
+        if os.path.exists(log):
+            os.remove(log)
+        command = [*wrapper, "meson", "test", "-C", self.options.build_dir, "--no-rebuild", "--print-errorlogs",
+                   "--timeout-multiplier", multiplier or self.options.timeout_multiplier,
+                   "--num-processes", str(n_processes), "--logbase", f"testlog-{group}", *names]
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, errors="replace") as meson:
+            self.print_progress(meson.stdout)
+        results = []
+        if os.path.exists(log):
+            with open(log, encoding="utf-8") as file:
+                results = [json.loads(line) for line in file]
+        for result in results:
+            result["name"] = re.split(r"[ :]", result["name"])[-1]
+        # A test without a result has failed too: Meson may have been killed, or may not have started.
+        reported = {result["name"] for result in results}
+        self.results += results + [{"name": name, "result": "NOT RUN"} for name in names if name not in reported]
+
+    def print_progress(self, lines):
+        """Prints Meson's output without its summary, and numbers the tests across all groups."""
+        in_summary = False
+        for line in lines:
+            in_summary = in_summary or MESON_SUMMARY.match(line)
+            if in_summary or not line.strip():
+                continue
+            if progress := PROGRESS_LINE.match(line):
+                self.n_finished += 1
+                line = f"{self.n_finished:3}/{self.n_tests} {progress[1]}\n"
+            print(line, end="", flush=True)
+
+    def print_summary(self, duration_s):
+        """Returns the number of tests that failed."""
+        skipped = [result for result in self.results if result["result"] == "SKIP"]
+        failed = [result for result in self.results if result["result"] not in PASSED | {"SKIP"}]
+        print()
+        for result in self.results:
+            if result in skipped:
+                reason = re.search(r"# SKIP *(.+)", result.get("stdout", ""))
+                print(f"skipped: {result['name']}" + (f" ({reason[1]})" if reason else ""))
+            else:
+                for case, reason in SKIPPED_CASE.findall(result.get("stdout", "")):
+                    print(f"skipped in {result['name']}: {case} ({reason})")
+        for result in failed:
+            print(f"failed: {result['name']} ({result['result']})")
+        if failed:
+            print(f"The logs are in {self.options.build_dir}/meson-logs.")
+        print(f"{len(self.results) - len(failed) - len(skipped)} passed, {len(failed)} failed, "
+              f"{len(skipped)} skipped in {duration_s:.0f} s")
+        return len(failed)
+
+
+def main():
+    parser, options = parse_options()
+    groups = {}
+    for name, suites in select_tests(parser, options).items():
+        groups.setdefault(group_of(suites, not options.no_namespaces), []).append(name)
+    unavailable = groups.pop("unavailable", [])
+    if not groups:
+        sys.exit("./dev test: none of these tests can run without namespaces")
+    start = time.monotonic()
+    run = Run(options, sum(map(len, groups.values())))
+    run.results += [{"name": name, "result": "SKIP", "stdout": "# SKIP needs namespaces"} for name in unavailable]
+
+    # Labs mostly wait, so more of them run at once than there are cores. Tests that check a deadline get a quiet machine.
+    for group, n_processes in {"local": N_CORES + 1, "timed": N_CORES + 1, "apps": N_CORES, "labs": N_CORES + 2}.items():
+        if group in groups:
+            run.run_group(group, groups[group], n_processes)
+    if "vm" in groups:
+        print("starting user-mode Linux, which takes some minutes", flush=True)
+        run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "vm", "here.sh")], multiplier="20")
+    return 1 if run.print_summary(time.monotonic() - start) else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
