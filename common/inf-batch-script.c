@@ -389,7 +389,7 @@ explain (const Scan *scan)
  * inf_batch_script_check_job:
  * @spec: a job's specification, `a{sv}`, as for Jobs1.Submit
  * @local_dir: (nullable): where to look for a script that the arguments name and the inputs lack
- * @error: %INF_ERROR_UNSUPPORTED, with the equivalent `infinity run` command
+ * @error: %INF_ERROR_INVALID, with the equivalent `infinity run` command
  *
  * Reads the job's programs and the scripts that they run, so it blocks. Unreadable files pass.
  *
@@ -415,6 +415,6 @@ inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **erro
 
   g_autofree char *text = explain (&scan);
   g_autofree char *valid = g_utf8_make_valid (text, -1);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, valid);
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, valid);
   return FALSE;
 }

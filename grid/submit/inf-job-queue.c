@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-queue.h"
 
+#include "common/inf-batch-script.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
@@ -493,10 +494,14 @@ take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
   Submission *submission = task_data;
   const InfJobContext *context = submission->context;
   GError *error = NULL;
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      submission->spec, context->store, submission->pins, context->state_dir,
-      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, &error);
+  g_autoptr (GVariant) dictionary
+      = g_variant_ref_sink (inf_job_spec_to_dictionary (submission->spec));
+  g_autoptr (InfJobSnapshot) snapshot = NULL;
 
+  if (inf_batch_script_check_job (dictionary, NULL, &error))
+    snapshot = inf_job_snapshot_take (submission->spec, context->store, submission->pins,
+                                      context->state_dir, INF_JOB_SNAPSHOT_MAX_COPY_BYTES,
+                                      submission->copy, &submission->skipped, &error);
   if (!snapshot)
     {
       g_task_return_error (task, error);

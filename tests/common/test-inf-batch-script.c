@@ -32,7 +32,7 @@ check_job (const char *command_line)
       "{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program, words + 1, dir));
   if (inf_batch_script_check_job (spec, NULL, &error))
     return NULL;
-  g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   return g_strdup (error->message);
 }
 

@@ -103,6 +103,22 @@ test_batch_scripts_are_refused (void)
                  "126 1\n126 1\n126 1\n126 1\n");
 }
 
+/* The node checks too: the apps and HTTP don't go through the command line. */
+static void
+test_node_refuses (void)
+{
+  write_script ("batch", "#SBATCH --ntasks=2\nmpirun ./solver");
+  assert_prints (
+      "infinity web listen --plain all >/dev/null 2>&1\n"
+      "post () { curl -sS -w ' %{http_code}\\n' -H \"Authorization: Bearer $(infinity web token)\" "
+      "-H \"Content-Type: application/$1\" --data-binary @- $(infinity web address | head "
+      "-1)/api/jobs; }\n"
+      "echo '{\"program\": \"/tmp/batch\"}' | post json\n"
+      "printf '[Infinity Job]\\nVersion=1\\nProgram=bash\\nArguments=batch;\\n"
+      "[Input 1]\\nPath=/tmp/batch\\n' | post x-infinity-job",
+      "*infinity run -n 2 * 400\n*infinity run -n 2 * 400\n");
+}
+
 static void
 test_hidden_launcher_fails_the_job (void)
 {
@@ -148,6 +164,7 @@ add_tests (void)
   g_test_add_func ("/cluster/host-lists", test_host_lists);
   g_test_add_func ("/cluster/mca-takes-effect", test_mca_takes_effect);
   g_test_add_func ("/cluster/batch-scripts-are-refused", test_batch_scripts_are_refused);
+  g_test_add_func ("/cluster/node-refuses", test_node_refuses);
   g_test_add_func ("/cluster/hidden-launcher-fails-the-job", test_hidden_launcher_fails_the_job);
   g_test_add_func ("/cluster/nohup", test_nohup);
 }
