@@ -12,8 +12,8 @@
 
 #define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
-/* Less is not enough to start the sandbox, and usually a number of megabytes without its unit. */
-#define MIN_MEMORY_BYTES (1 << 20)
+/* With less, the sandbox may be killed as it starts. Such a size is usually in the wrong unit. */
+#define MIN_MEMORY_BYTES (16 << 20)
 
 static gboolean
 validate_program (InfProgramKind kind, const char *program, GError **error)
@@ -313,8 +313,9 @@ validate_memory (guint64 size_bytes, GError **error)
   if (size_bytes == 0 || size_bytes >= MIN_MEMORY_BYTES)
     return validate_number ("the memory in bytes", size_bytes, 0, G_MAXINT64, error);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%" G_GUINT64_FORMAT " bytes of memory are too few for any job; check the unit",
-               size_bytes);
+               "a job needs at least %d MiB of memory, not %" G_GUINT64_FORMAT
+               " bytes; check the unit",
+               MIN_MEMORY_BYTES >> 20, size_bytes);
   return FALSE;
 }
 

@@ -50,7 +50,7 @@ test_survives_the_dictionary_and_the_variant (void)
       = parse ("{'program': <'/home/me/a.out'>, 'args': <['-x', 'a b']>, 'env': <['A=b c']>, "
                "'inputs': <[('n.txt', '/data/n.txt'), ('m', '/data/m')]>, 'outputs': <['*.txt']>, "
                "'name': <'mine'>, 'nodes': <uint32 3>, 'slots': <uint32 2>, 'memory-bytes': "
-               "<uint64 1048576>, "
+               "<uint64 1073741824>, "
                "'time-limit-us': <uint64 5000000>, 'max-price-ucredits': <uint64 7>, "
                "'retries': <uint32 1>, 'wait-for-hosts': <true>}",
                &error);
@@ -239,7 +239,7 @@ test_host_slots_and_memory (void)
   assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'elm:1']>}", INF_ERROR_INVALID, "once");
   assert_refused ("{'program': <'a'>, 'hosts': <['elm:3']>, 'slots': <@u 4>}", INF_ERROR_INVALID,
                   "conflicts");
-  assert_refused ("{'program': <'a'>, 'memory-bytes': <@t 2000>}", INF_ERROR_INVALID, "unit");
+  assert_refused ("{'program': <'a'>, 'memory-bytes': <@t 2097152>}", INF_ERROR_INVALID, "unit");
 }
 
 int
