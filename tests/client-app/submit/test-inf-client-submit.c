@@ -110,7 +110,7 @@ test_copying_shows_progress_and_can_be_cancelled (InfClientFixture *fixture, gco
   g_autofree char *id = inf_client_fixture_get_copy_id (fixture, "Jobs1.Submit");
   inf_desktop_node_emit (fixture->node, "Copies1.Progress",
                          g_variant_new ("(stt)", id, (guint64)9500000, (guint64)19000000));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9.1 MiB of 18.1 MiB"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9.1\u00a0MiB of 18.1\u00a0MiB"));
   inf_gui_test_click (fixture->root, "Cancel");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Copies1.Cancel"));
   inf_desktop_node_cancel_held (fixture->node, "Jobs1.Submit");
