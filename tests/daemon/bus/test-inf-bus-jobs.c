@@ -8,8 +8,8 @@ static char *
 submit (NodeFixture *fixture, const char *name)
 {
   g_autofree char *text
-      = g_strdup_printf ("{'program': <'taskadd'>, 'args': <['--generate', '5']>, 'nodes': <@u 3>,"
-                         " 'inputs': <[('hosts', '/etc/hosts')]>, 'memory-bytes': <@t 1048576>,"
+      = g_strdup_printf ("{'program': <'taskadd'>, 'args': <['--input', 'hosts']>, 'nodes': <@u 3>,"
+                         " 'inputs': <[('hosts', '/etc/hosts')]>, 'memory-bytes': <@t 16777216>,"
                          " 'retries': <@u 2>, 'wait-for-hosts': <true>, 'name': <'%s'>}",
                          name);
   GVariant *spec = g_variant_new_parsed (text);
@@ -97,7 +97,7 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
   g_autofree char *text = g_variant_print (args, FALSE);
   const char *kind;
 
-  g_assert_cmpstr (text, ==, "['--generate', '5']");
+  g_assert_cmpstr (text, ==, "['--input', 'hosts']");
   g_assert_true (g_variant_lookup (spec, "kind", "&s", &kind));
   g_assert_cmpstr (kind, ==, "builtin");
   g_assert_true (g_variant_equal (spec, again));
