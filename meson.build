@@ -99,7 +99,7 @@ if get_option('tests')
 
   # what `./dev demo` takes
   alias_target('demo', infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
-    lab_programs, task_programs, task_forms, reference_sum_product)
+    infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product)
 
   subdir('tests')
   subdir('fuzz')

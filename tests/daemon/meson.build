@@ -2,7 +2,8 @@
 
 test('containment', find_program('python3'), args: [files('test-containment.py'), infinity_exe],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 60,
-  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs])
+  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs,
+    task_forms])
 
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
   suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_tee])

@@ -16,7 +16,7 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
 
 # what runs in the machines
 grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
-  infinity_chat_rank, task_programs]
+  infinity_chat_rank, task_programs, task_forms]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)

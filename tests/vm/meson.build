@@ -16,4 +16,5 @@ test('package', find_program('test-package.sh'), args: meson.project_build_root(
   suite: 'slow', protocol: 'tap', timeout: 900)
 test('image', find_program('test-image.py'), args: meson.project_build_root(),
   suite: 'slow', timeout: 600,
-  depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, task_programs])
+  depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, task_programs,
+    task_forms])
