@@ -62,7 +62,11 @@ inf_job_store_open (const char *path, GError **error)
 
   g_atomic_ref_count_init (&store->ref_count);
   store->db = inf_db_open (path, &schema, error);
-  return store->db && inf_db_run (store->db, forget_parts, error) ? g_steal_pointer (&store) : NULL;
+  if (!store->db)
+    return NULL;
+  /* On a full disk, this is left for the next start. */
+  inf_db_run (store->db, forget_parts, NULL);
+  return g_steal_pointer (&store);
 }
 
 InfJobStore *

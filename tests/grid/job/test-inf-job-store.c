@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/resource.h>
 
 typedef struct
 {
@@ -371,6 +372,28 @@ test_leaves_a_newer_store_alone (Fixture *f, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
 }
 
+/* A submission that fails on a full disk can leave inputs without a job. */
+static void
+test_opens_when_it_cannot_write (Fixture *f, gconstpointer data)
+{
+  g_autoptr (GBytes) inputs = g_bytes_new_static ("x", 1);
+  g_autoptr (GError) error = NULL;
+  struct rlimit limit;
+
+  g_assert_true (inf_job_store_put_inputs (f->store, "orphan", inputs, NULL));
+  g_clear_pointer (&f->store, inf_job_store_unref);
+  signal (SIGXFSZ, SIG_IGN);
+  getrlimit (RLIMIT_FSIZE, &limit);
+  setrlimit (RLIMIT_FSIZE, &(struct rlimit){ 0, limit.rlim_max });
+  f->store = inf_job_store_open (f->path, &error);
+  setrlimit (RLIMIT_FSIZE, &limit);
+  g_assert_no_error (error);
+
+  g_clear_pointer (&f->store, inf_job_store_unref);
+  open_store (f);
+  g_assert_null (inf_job_store_get_inputs (f->store, "orphan", NULL));
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -389,5 +412,6 @@ main (int argc, char **argv)
   ADD ("/job-store/sudden-death", test_survives_sudden_death);
   ADD ("/job-store/damaged-row", test_one_damaged_row_hides_no_other);
   ADD ("/job-store/newer-version", test_leaves_a_newer_store_alone);
+  ADD ("/job-store/full-disk", test_opens_when_it_cannot_write);
   return g_test_run ();
 }
