@@ -25,8 +25,6 @@ typedef struct
 struct _InfInputFilter
 {
   char *real_root;
-  char *real_state_dir; /* NULL if it doesn't exist */
-  struct stat state_dir;
   GArray *levels; /* of Level, from "/" down to the current directory */
 };
 
@@ -84,7 +82,6 @@ inf_input_filter_leave (InfInputFilter *filter)
 /**
  * inf_input_filter_new:
  * @root: the canonical absolute path of a directory that the user named
- * @state_dir: this node's state directory, which contains its private key
  * @error: as inf_input_filter_enter()
  *
  * Reads the ignore files above @root, so that a project's file also applies to `--input data`.
@@ -92,14 +89,12 @@ inf_input_filter_leave (InfInputFilter *filter)
  * Returns: (transfer full) (nullable): a filter that has not entered @root yet
  */
 InfInputFilter *
-inf_input_filter_new (const char *root, const char *state_dir, GError **error)
+inf_input_filter_new (const char *root, GError **error)
 {
   g_autoptr (InfInputFilter) filter = g_new0 (InfInputFilter, 1);
   g_autofree char *real_root = realpath (root, NULL);
 
   filter->real_root = g_strdup (real_root ? real_root : root);
-  if (stat (state_dir, &filter->state_dir) == 0)
-    filter->real_state_dir = realpath (state_dir, NULL);
   filter->levels = g_array_new (FALSE, FALSE, sizeof (Level));
   g_array_set_clear_func (filter->levels, level_clear);
   for (const char *slash = strchr (root, '/'); slash && slash[1]; slash = strchr (slash + 1, '/'))
@@ -122,7 +117,6 @@ inf_input_filter_free (InfInputFilter *filter)
     return;
   g_array_unref (filter->levels);
   g_free (filter->real_root);
-  g_free (filter->real_state_dir);
   g_free (filter);
 }
 
@@ -142,14 +136,24 @@ has_skipped_name (const InfInputFilter *filter, const char *path)
   return FALSE;
 }
 
+/* A state directory contains a private key. It need not be this node's: a home directory on a
+ * network file system has one for each machine. */
+static gboolean
+is_state_dir (const char *path)
+{
+  g_autofree char *identity = g_build_filename (path, "identity", NULL);
+  g_autofree char *jobs = g_build_filename (path, "jobs.db", NULL);
+
+  return g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS);
+}
+
 /* Results are also in the state directory, in subdirectories, and are valid inputs. */
 static gboolean
-is_state_file (const InfInputFilter *filter, const char *real_path)
+is_state_file (const char *real_path)
 {
   g_autofree char *dir = g_path_get_dirname (real_path);
 
-  return g_strcmp0 (dir, filter->real_state_dir) == 0
-         && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
+  return is_state_dir (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
 }
 
 /* Checks every hop as it is written, too: ~/.ssh may itself be a link to another name. */
@@ -172,7 +176,7 @@ link_leads_to_skipped (const InfInputFilter *filter, const char *link)
       if (has_skipped_name (filter, path))
         return TRUE;
     }
-  return real && (has_skipped_name (filter, real) || is_state_file (filter, real));
+  return real && (has_skipped_name (filter, real) || is_state_file (real));
 }
 
 /**
@@ -186,8 +190,7 @@ inf_input_filter_skips (const InfInputFilter *filter, const char *path, const st
                         gboolean is_link)
 {
   if (g_strv_contains (skipped_names, strrchr (path, '/') + 1)
-      || (filter->real_state_dir && info->st_dev == filter->state_dir.st_dev
-          && info->st_ino == filter->state_dir.st_ino)
+      || (S_ISDIR (info->st_mode) && is_state_dir (path))
       || (is_link && link_leads_to_skipped (filter, path)))
     return TRUE;
   for (guint i = filter->levels->len; i-- > 0;)

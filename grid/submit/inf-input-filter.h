@@ -13,7 +13,7 @@ G_BEGIN_DECLS
  */
 typedef struct _InfInputFilter InfInputFilter;
 
-InfInputFilter *inf_input_filter_new (const char *root, const char *state_dir, GError **error);
+InfInputFilter *inf_input_filter_new (const char *root, GError **error);
 void inf_input_filter_free (InfInputFilter *filter);
 
 gboolean inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error);

@@ -17,7 +17,6 @@ typedef struct
 {
   InfInputScan *scan;
   const InfJobSpec *spec;
-  const char *state_dir;
   InfCopy *copy;
   char *program_place;    /* the path of the user's program in /job; NULL for other programs */
   GHashTable *places;     /* a path in /job → InfListedFile */
@@ -194,7 +193,7 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
                    "cannot read input '%s': not a regular file or directory", source);
       return FALSE;
     }
-  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, walk->state_dir, error)))
+  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, error)))
     return FALSE;
   walk->filter = filter;
   gboolean is_added = add_path (walk, source, place, "", &info, error);
@@ -292,7 +291,6 @@ list_skipped (Walk *walk)
 /**
  * inf_input_scan_run:
  * @spec: a valid spec
- * @state_dir: as for inf_input_filter_new()
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
  *   #INF_ERROR_FAILED, or a #GFileError
@@ -302,14 +300,14 @@ list_skipped (Walk *walk)
  * Returns: (transfer full) (nullable): the inputs and the further programs of @spec
  */
 InfInputScan *
-inf_input_scan_run (const InfJobSpec *spec, const char *state_dir, InfCopy *copy, GError **error)
+inf_input_scan_run (const InfJobSpec *spec, InfCopy *copy, GError **error)
 {
   g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
   g_autofree char *program_place
       = spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (spec) : NULL;
   g_autoptr (GHashTable) places = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Walk walk = { scan, spec, state_dir, copy, program_place, places, skipped, NULL };
+  Walk walk = { scan, spec, copy, program_place, places, skipped, NULL };
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);

@@ -22,8 +22,7 @@ typedef struct
   GPtrArray *skipped;
 } InfInputScan;
 
-InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const char *state_dir, InfCopy *copy,
-                                  GError **error);
+InfInputScan *inf_input_scan_run (const InfJobSpec *spec, InfCopy *copy, GError **error);
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)

@@ -500,8 +500,8 @@ take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
 
   if (inf_batch_script_check_job (dictionary, NULL, &error))
     snapshot = inf_job_snapshot_take (submission->spec, context->store, submission->pins,
-                                      context->state_dir, INF_JOB_SNAPSHOT_MAX_COPY_BYTES,
-                                      submission->copy, &submission->skipped, &error);
+                                      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy,
+                                      &submission->skipped, &error);
   if (!snapshot)
     {
       g_task_return_error (task, error);

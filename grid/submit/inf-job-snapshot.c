@@ -140,7 +140,6 @@ expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
  * inf_job_snapshot_take:
  * @spec: a valid spec
  * @pins: receives the copies, also on failure
- * @state_dir: this node's state directory, which is skipped
  * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
  * @copy: (nullable): reports progress and cancels
  * @ret_skipped: (out) (transfer full) (element-type utf8): see #InfInputScan
@@ -152,10 +151,10 @@ expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
  */
 InfJobSnapshot *
 inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
-                       const char *state_dir, guint64 max_copy_bytes, InfCopy *copy,
-                       GPtrArray **ret_skipped, GError **error)
+                       guint64 max_copy_bytes, InfCopy *copy, GPtrArray **ret_skipped,
+                       GError **error)
 {
-  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, state_dir, copy, error);
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, copy, error);
 
   if (!scan)
     return NULL;

@@ -30,7 +30,7 @@ typedef struct
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
-                                       const char *state_dir, guint64 max_copy_bytes, InfCopy *copy,
+                                       guint64 max_copy_bytes, InfCopy *copy,
                                        GPtrArray **ret_skipped, GError **error);
 void inf_job_snapshot_free (InfJobSnapshot *snapshot);
 

@@ -83,8 +83,8 @@ static GBytes *
 take (Fixture *fixture, GError **error)
 {
   g_autoptr (InfJobSnapshot) snapshot
-      = inf_job_snapshot_take (fixture->spec, fixture->store, fixture->pins, fixture->state_dir,
-                               MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
+      = inf_job_snapshot_take (fixture->spec, fixture->store, fixture->pins, MAX_COPY_BYTES,
+                               fixture->copy, &fixture->skipped, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }
@@ -232,14 +232,16 @@ test_private_files_are_skipped (Fixture *fixture, gconstpointer data)
 static void
 test_links_disclose_nothing (Fixture *fixture, gconstpointer data)
 {
-  shell (fixture, "mkdir -p home/.ssh dotfiles/keys other/.git;"
-                  "touch home/.ssh/id dotfiles/keys/key other/kept state/identity case/.env;"
-                  "ln -s ../dotfiles/keys home/.gnupg; ln -s home/.gnupg/key hop;"
-                  "ln -s home/.ssh plain; cd case; ln -s ../home/.ssh a; ln -s ../plain/id b;"
-                  "ln -s ../hop c; ln -s .env d; ln -s ../other e; ln -s ../state f;"
-                  "ln -s ../state/identity g");
+  shell (fixture,
+         "mkdir -p home/.ssh dotfiles/keys other/.git;"
+         "touch home/.ssh/id dotfiles/keys/key other/kept case/.env;"
+         "mkdir case/node; for d in state case/node; do touch $d/identity $d/jobs.db; done;"
+         "ln -s ../dotfiles/keys home/.gnupg; ln -s home/.gnupg/key hop;"
+         "ln -s home/.ssh plain; cd case; ln -s ../home/.ssh a; ln -s ../plain/id b;"
+         "ln -s ../hop c; ln -s .env d; ln -s ../other e; ln -s ../state f;"
+         "ln -s ../state/identity g");
   add_input (fixture, ".", "case");
-  assert_sends (fixture, "e/kept", ".env a/ b c d f/ g e/.git/");
+  assert_sends (fixture, "e/kept", ".env a/ b c d f/ g node/ e/.git/");
 }
 
 static void
