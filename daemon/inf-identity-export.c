@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-sealed-identity.h"
 #include "discovery/identity/inf-secret-file.h"
 
+#include <errno.h>
 #include <glib/gstdio.h>
 #include <string.h>
 
@@ -107,6 +108,29 @@ inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError 
   return NULL;
 }
 
+/* A node that lost its identity still has its ledger, which may be newer than the imported one. The
+ * WAL moves too, or SQLite would apply it to the imported file. */
+static gboolean
+back_up (const char *state_dir, const char *name, GError **error)
+{
+  g_autofree char *path = g_build_filename (state_dir, name, NULL);
+  g_autofree char *wal = g_strconcat (path, "-wal", NULL);
+  g_autofree char *backup = NULL;
+
+  for (guint n = 1; !backup || g_file_test (backup, G_FILE_TEST_EXISTS); n++)
+    {
+      g_free (backup);
+      backup = g_strdup_printf ("%s.before-import-%u", path, n);
+    }
+  g_autofree char *backup_wal = g_strconcat (backup, "-wal", NULL);
+  if ((g_rename (path, backup) == 0 || errno == ENOENT)
+      && (g_rename (wal, backup_wal) == 0 || errno == ENOENT))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot back up '%s': %s", path,
+               g_strerror (errno));
+  return FALSE;
+}
+
 /**
  * inf_identity_export_unpack:
  * @files: of %INF_SEALED_IDENTITY_FILES_TYPE, from whoever knew the passphrase
@@ -133,10 +157,8 @@ inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **err
                        "“%s” does not belong into an exported identity", name);
           return FALSE;
         }
-      /* SQLite would apply the WAL of the file that is replaced. */
-      g_autofree char *wal = g_strconcat (state_dir, "/", name, "-wal", NULL);
-      g_unlink (wal);
-      if (!inf_secret_file_save (state_dir, name, bytes, error))
+      if (!back_up (state_dir, name, error)
+          || !inf_secret_file_save (state_dir, name, bytes, error))
         return FALSE;
     }
   return TRUE;

@@ -299,6 +299,23 @@ test_a_copy_leaves_the_node_as_it_is (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
+test_an_import_backs_up_what_it_replaces (NodeFixture *fixture, gconstpointer data)
+{
+  g_autofree char *identity = g_build_filename (fixture->dir, "identity", NULL);
+
+  do_register (fixture, PASSPHRASE);
+  create_grid (fixture);
+  g_autoptr (GVariant) file = export_from (fixture, NO_OPTIONS);
+  g_autofree char *backup = g_strconcat (inf_ledger_get_path (inf_node_get_ledger (fixture->node)),
+                                         ".before-import-1", NULL);
+  g_assert_cmpint (g_unlink (identity), ==, 0);
+  node_fixture_restart (fixture);
+  node_fixture_must (fixture, "Identity1.Import", g_variant_new ("(@ays)", file, PASSPHRASE));
+  assert_state (fixture, "unlocked", "connected");
+  g_assert_true (g_file_test (backup, G_FILE_TEST_EXISTS));
+}
+
+static void
 test_junk_is_no_identity (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Identity1.Import",
@@ -349,6 +366,7 @@ main (int argc, char **argv)
   ADD ("a-moved-identity-stays-away-until-reclaimed",
        test_a_moved_identity_stays_away_until_reclaimed);
   ADD ("a-copy-leaves-the-node-as-it-is", test_a_copy_leaves_the_node_as_it_is);
+  ADD ("an-import-backs-up-what-it-replaces", test_an_import_backs_up_what_it_replaces);
   ADD ("junk-is-no-identity", test_junk_is_no_identity);
   ADD ("an-unknown-option-is-an-error", test_an_unknown_option_is_an_error);
   return g_test_run ();
