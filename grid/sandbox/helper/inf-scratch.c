@@ -14,7 +14,7 @@
 #define MAX_PATH_BYTES 512
 #define MAX_ENTRIES 20000
 
-/* Session files and caches of Open MPI, OpenMP, Java and the C library. */
+/* Session files and caches of Open MPI, OpenMP, Java, the C library and Infinity. */
 static const char *const ignored[] = {
   "/tmp/.cache",           "/tmp/hsperfdata_*",
   "/tmp/ompi.*",           "/tmp/openmpi-sessions-*",
@@ -23,6 +23,7 @@ static const char *const ignored[] = {
   "/dev/shm/open_mpi.*",   "/dev/shm/osc_rdma.*",
   "/dev/shm/osc_sm.*",     "/dev/shm/sem.*",
   "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
+  "/dev/shm/.infinity-*",
 };
 
 typedef struct
