@@ -22,6 +22,7 @@ typedef struct
 {
   InfManifestOutput output;
   const char *result_path;
+  gboolean is_selected;             /* by name or by its directory, in this export */
   gboolean is_requested;            /* by name, in this export */
   struct stat existing;             /* what is at the path now; st_mode is 0 for nothing */
   const InfManifestInput *replaced; /* the input that it replaces, or NULL */
@@ -377,6 +378,34 @@ list_items (const InfManifest *manifest)
   return items;
 }
 
+/* Naming a directory does not vouch for the files in it, which a host chose.
+ *
+ * Returns: whether there are any */
+static gboolean
+select_directory (GPtrArray *items, const char *directory)
+{
+  gboolean is_found = FALSE;
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      Item *item = items->pdata[i];
+      const char *path = item->output.path;
+
+      if (g_str_has_prefix (path, directory) && path[strlen (directory)] == '/')
+        is_found = item->is_selected = TRUE;
+    }
+  return is_found;
+}
+
+/* Returns: (transfer full): @name without the "./" and "/" that a shell's completion adds */
+static char *
+trim_name (const char *name)
+{
+  while (g_str_has_prefix (name, "./"))
+    name += 2;
+  return g_strndup (name, strlen (name) - (g_str_has_suffix (name, "/") ? 1 : 0));
+}
+
 static gboolean
 mark_requested (GPtrArray *items, const char *result, const char *const *names, GError **error)
 {
@@ -390,14 +419,17 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
     }
   for (; *names; names++)
     {
-      Item *item = g_hash_table_lookup (by_path, *names);
-      if (!item)
+      g_autofree char *name = trim_name (*names);
+      Item *item = g_hash_table_lookup (by_path, name);
+
+      if (item)
+        item->is_selected = item->is_requested = TRUE;
+      else if (!select_directory (items, name))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result %s has no output “%s”",
                        result, *names);
           return FALSE;
         }
-      item->is_requested = TRUE;
     }
   return TRUE;
 }
@@ -436,7 +468,7 @@ run_export (Export *export, const char *const *outputs, GError **error)
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];
-      if ((report->is_partial && !item->is_requested) || !decide (export, item))
+      if ((report->is_partial && !item->is_selected) || !decide (export, item))
         continue;
       g_ptr_array_add (to_write, item);
       inf_copy_expect (export->copy, item->output.size_bytes);
@@ -457,7 +489,8 @@ run_export (Export *export, const char *const *outputs, GError **error)
  * inf_results_export:
  * @name: a job's name
  * @outputs: (nullable) (array zero-terminated=1): relative paths; %NULL or empty for all. Naming an
- *   output here allows it to be hidden, a symbolic link or executable
+ *   output here allows it to be hidden, a symbolic link or executable; naming its directory only
+ *   selects it
  * @to_dir: a directory, created if it does not exist
  * @force: whether to overwrite files that differ. Programs and scripts must also be named
  * @copy: (nullable): receives the progress

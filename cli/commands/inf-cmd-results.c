@@ -212,7 +212,8 @@ export_files (InfClient *client, InfDBusResults1 *results, const char *name, cha
   g_autoptr (GVariant) report = g_variant_get_child_value (answer, 0);
   g_variant_lookup (report, "complete", "b", &is_complete);
   if (is_complete)
-    inf_terminal_message ("The files of “%s” are in %s.", name, directory);
+    inf_terminal_message ("The %sfiles of “%s” are in %s.", files && *files ? "selected " : "",
+                          name, directory);
   print_notice (report);
   return is_complete ? INF_EXIT_SUCCESS : INF_EXIT_BESIDE_PROGRAM;
 }

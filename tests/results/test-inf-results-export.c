@@ -209,6 +209,20 @@ add_dangerous_outputs (Fixture *f)
 }
 
 static void
+test_a_directory_selects_its_outputs (Fixture *f, gconstpointer data)
+{
+  add_dangerous_outputs (f);
+  add_output (f, "outer", 0644);
+  export(f, "./out/", FALSE);
+  assert_content ("to/out/tool", "new");
+  g_assert_false (is_executable ("to/out/tool"));
+  assert_content ("to/out/.envrc", NULL);
+  assert_content ("to/outer", NULL);
+  export(f, "./outer", FALSE);
+  assert_content ("to/outer", "new");
+}
+
+static void
 test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
 {
   static const char *const patterns[] = { "", "*", ".", "./", "out", "?git out/*", "*/hooks/*" };
@@ -319,6 +333,7 @@ main (int argc, char **argv)
   ADD ("conflicts", test_only_conflicts_are_left_out);
   ADD ("wildcards", test_wildcards_name_nothing_dangerous);
   ADD ("named", test_named_outputs_are_written);
+  ADD ("directory", test_a_directory_selects_its_outputs);
   ADD ("new-directory", test_a_new_directory_gets_everything);
   ADD ("local-links", test_local_links_are_not_followed);
   ADD ("quoting", test_commands_are_quoted);
