@@ -365,8 +365,13 @@ explain (const Scan *scan)
   if (scan->directive)
     g_string_append_printf (text, "%s%s has %s lines, which Infinity does not read.",
                             scan->launcher ? " " : "", scan->directive_file, scan->directive);
-  g_string_append (text, scan->launcher ? " Use this command instead: infinity run"
-                                        : " Remove them, and use this command: infinity run");
+  if (scan->launcher_file)
+    g_string_append (text,
+                     " Run the script's other commands yourself, and replace that call with:");
+  else
+    g_string_append (text, scan->launcher ? " Use this command instead:"
+                                          : " Remove them, and use this command:");
+  g_string_append (text, " infinity run");
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     {
       /* Without a launcher, Slurm runs the script once, however many tasks it asks for. */

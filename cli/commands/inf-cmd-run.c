@@ -94,22 +94,43 @@ print_help (GVariant *task)
   inf_terminal_print (text->str);
 }
 
+static gboolean
+refuse_batch_job (GVariant *spec, GError **error)
+{
+  g_autoptr (GError) refusal = NULL;
+
+  if (inf_batch_script_check_job (spec, ".", &refusal))
+    return TRUE;
+  g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
+  return FALSE;
+}
+
+/* sbatch needs neither a slash nor execute permission. Without this check, "submit job.sh" would
+ * wait for a host that offers a program of that name. */
+static gboolean
+refuse_batch_file (const char *program, GError **error)
+{
+  g_autofree char *path = g_canonicalize_filename (program, NULL);
+
+  if (!g_utf8_validate (path, -1, NULL) || !g_file_test (path, G_FILE_TEST_IS_REGULAR)
+      || (strchr (program, '/') && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)))
+    return TRUE;
+  g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed ("{'program': <%s>}", path));
+  return refuse_batch_job (spec, error);
+}
+
 /* Returns: (transfer full) (nullable): a job of a program that is no built-in task */
 static GVariant *
 build_program_spec (char **arguments, GError **error)
 {
+  if (!refuse_batch_file (arguments[0], error))
+    return NULL;
   g_autoptr (GVariant) spec = inf_job_request_build (&opt, NULL, arguments, error);
-  g_autoptr (GError) refusal = NULL;
-
-  if (spec && !inf_batch_script_check_job (spec, ".", &refusal))
-    {
-      g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
-      return NULL;
-    }
-  if (spec && !strchr (arguments[0], '/'))
+  if (!spec || !refuse_batch_job (spec, error))
+    return NULL;
+  if (!strchr (arguments[0], '/'))
     hint_at_file (arguments[0]);
-  if (spec)
-    hint_at_inputs (arguments + 1);
+  hint_at_inputs (arguments + 1);
   return g_steal_pointer (&spec);
 }
 
@@ -329,11 +350,13 @@ report_job (InfJobWatch *watch, GVariant *job)
       g_autofree char *json = inf_json_from_variant (job);
       inf_terminal_print (json);
     }
-  if (!inf_list_options.is_quiet || !g_str_equal (state, "done") || *notice)
+  if (!inf_list_options.is_quiet || !g_str_equal (state, "done"))
     {
       g_autofree char *text = inf_job_report_end (job);
       inf_terminal_message ("%s", text);
     }
+  else if (*notice)
+    inf_terminal_message ("%s", notice);
   /* what a shell says of a program that a signal ended */
   return number && !g_str_equal (state, "done") ? 128 + number : inf_exit_from_job (job);
 }
@@ -430,7 +453,7 @@ run_submit (char **arguments, GError **error)
         0,                                                                                          \
         G_OPTION_ARG_STRING_ARRAY,                                                                  \
         &opt.outputs,                                                                               \
-        "What to bring home, such as “*.txt” (may be repeated; default: all)",                      \
+        "Keep only these output files, such as “*.txt” (may be repeated; default: all)",            \
         "PATTERN" },                                                                                \
       { "to",    0,                                                                                 \
         0,       G_OPTION_ARG_FILENAME,                                                             \
@@ -441,7 +464,7 @@ run_submit (char **arguments, GError **error)
         0,                                                                                          \
         G_OPTION_ARG_NONE,                                                                          \
         &opt.is_replacing,                                                                          \
-        "Let the outputs replace files that are there already",                                     \
+        "With --to, overwrite files that differ, except programs and scripts",                      \
         NULL },                                                                                     \
       { "name", 0, 0, G_OPTION_ARG_STRING, &opt.name, "What the job and its result are called",     \
         "NAME" },                                                                                   \
@@ -534,7 +557,7 @@ static const GOptionEntry run_options[] = {
   { "wait", 0, 0, G_OPTION_ARG_NONE, &opt.is_waiting,
     "Wait for hosts when there are not enough, instead of failing", NULL },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
-    "Print what the program prints and nothing else", NULL },
+    "Print only the program's output, warnings and errors", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -544,13 +567,16 @@ static const GOptionEntry submit_options[] = {
   G_OPTION_ENTRY_NULL,
 };
 
-#define PROGRAM_DETAILS                                                                            \
-  "PROGRAM is a task that Infinity brings (“infinity tasks” lists them), the path of an MPI "  \
-  "program\nof yours, or the name of a program that the hosts have installed. What follows it is " \
-  "for the program;\nonly where a task takes a FILE, that is a file here, and is put where the "   \
-  "task finds it.\n\nRanks go to as few hosts as have the slots; without -n, one fills each "      \
-  "slot.\n"                                                                                        \
-  "“-n 1 ./master : -n 7 ./worker” are two programs in one job."
+#define PROGRAM_DETAILS                                                                                \
+  "PROGRAM is a task that Infinity brings (“infinity tasks” lists them), the path of an MPI "      \
+  "program\nof yours, or the name of a program that the hosts have installed. What follows it is "     \
+  "for the program;\nonly where a task takes a FILE, that is a file here, and is put where the "       \
+  "task finds it.\n\nRanks go to as few hosts as have the slots; without -n, one fills each "          \
+  "slot.\n"                                                                                            \
+  "“-n 1 ./master : -n 7 ./worker” are two programs in one job.\n\n"                               \
+  "“--input . --to .” runs the program on a copy of this directory and copies its outputs back.\n" \
+  "Inputs that the job changed are replaced; their old versions stay in the result. An input\n"        \
+  "folder is sent without .git, .env, .ssh and the like, or what .infinityignore lists."
 
 const InfCommand inf_commands_run[] = {
   { .name = "run",
@@ -558,7 +584,10 @@ const InfCommand inf_commands_run[] = {
     .summary = "Run a program on other people's machines and wait for it",
     .details = PROGRAM_DETAILS
     "\n\nRank 0 reads standard input. The program's output goes to standard output, or with "
-    "--json,\nwhich prints the finished job there, to standard error. Ctrl+C cancels the job.",
+    "--json,\nwhich prints the finished job there, to standard error. Ctrl+C cancels the job."
+    "\n\nThe exit status is the program's, or 124 at the time limit, 125 if Infinity failed or "
+    "outputs\n"
+    "conflict with existing files, 126 if the program can't be run, and 127 if it is not found.",
     .options = run_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,

@@ -12,8 +12,11 @@ const InfForeignOption inf_cluster_options[] = {
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
     = "each rank needs a slot of its own; leave it out, and lower -n if slots are missing" },
+  { "v verbose display-map display-allocation",
+    .advice = "the plan lists the hosts, and “infinity job show” has the details" },
+  { "V version", .advice = "use “infinity version”" },
   { "nooversubscribe allow-run-as-root mpi parsable", .advice = "it is not needed; leave it out" },
-  { "npernode ppn perhost ntasks-per-node tasks-per-node",
+  { "npernode ppn perhost ntasks-per-node tasks-per-node ntasks-per-socket ntasks-per-core",
     .advice = "use -N HOSTS --slots RANKS_PER_HOST" },
   { "map-by rank-by pernode bynode byslot npersocket distribution rankfile rf",
     .advice = "place ranks with -N HOSTS --slots RANKS_PER_HOST, or --host NAME:SLOTS,…" },

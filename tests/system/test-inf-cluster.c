@@ -101,6 +101,9 @@ test_batch_scripts_are_refused (void)
                  "  infinity $c 2>error; echo $? $(grep -c 'infinity run -n 2 .*./solver' error)\n"
                  "done; infinity jobs -q | cmp - before",
                  "126 1\n126 1\n126 1\n126 1\n");
+  /* as for sbatch: without a slash or execute permission */
+  assert_prints ("cat batch >plain; infinity submit batch; echo $?; infinity run ./plain; echo $?",
+                 "*other commands*-n 2 *./solver\n126\n*-n 2 *./solver\n126\n");
 }
 
 /* The node checks too: the apps and HTTP don't go through the command line. */
@@ -125,9 +128,16 @@ test_hidden_launcher_fails_the_job (void)
   write_script ("hidden", "\"$@\" /bin/true; echo finished");
   assert_prints ("infinity run -q ./hidden /usr/bin/mpirun; echo $?",
                  "*has failed*inside a job*\n126\n");
-  assert_prints ("infinity run -q ./hidden srun; echo $?", "*has failed*\n126\n");
+  assert_prints ("infinity run -q ./hidden srun 2>error; echo $? $(grep -c discarded error)",
+                 "*126 0\n");
   assert_prints ("infinity run -q ./hidden mpiexec --version; echo $?",
                  "mpiexec (Open MPI) *\nfinished\n0\n");
+}
+
+static void
+test_quiet_prints_only_the_warning (void)
+{
+  assert_prints ("infinity run -q -o run.out /bin/true", "Warning: no file matches*");
 }
 
 /* A closed terminal sends SIGHUP to the process group. The job ends only after that, when it gets
@@ -166,6 +176,7 @@ add_tests (void)
   g_test_add_func ("/cluster/batch-scripts-are-refused", test_batch_scripts_are_refused);
   g_test_add_func ("/cluster/node-refuses", test_node_refuses);
   g_test_add_func ("/cluster/hidden-launcher-fails-the-job", test_hidden_launcher_fails_the_job);
+  g_test_add_func ("/cluster/quiet-prints-only-the-warning", test_quiet_prints_only_the_warning);
   g_test_add_func ("/cluster/nohup", test_nohup);
 }
 
