@@ -54,6 +54,7 @@ fuzz_targets = {
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,
+  'shell-script': common_dep,
   'table': table_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,
