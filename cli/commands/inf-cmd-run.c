@@ -424,8 +424,8 @@ run_submit (char **arguments, GError **error)
 #define JOB_ENTRIES                                                                                 \
   { "ranks", 'n', 0, G_OPTION_ARG_STRING, &opt.ranks, "Number of processes; also -np and --ntasks", \
     "N" },                                                                                          \
-      { "nodes", 'N', 0, G_OPTION_ARG_INT, &opt.nodes, "How many hosts", "N" },                     \
-      { "slots", 0, 0, G_OPTION_ARG_INT, &opt.slots, "Slots to lease on each host", "N" },          \
+      { "nodes", 'N', 0, G_OPTION_ARG_STRING, &opt.nodes, "How many hosts", "N" },                  \
+      { "slots", 0, 0, G_OPTION_ARG_STRING, &opt.slots, "Slots to lease on each host", "N" },       \
       { "host",                                                                                     \
         0,                                                                                          \
         0,                                                                                          \

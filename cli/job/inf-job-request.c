@@ -300,6 +300,21 @@ put_count (GVariantDict *spec, const char *key, const char *option, int number, 
 }
 
 static gboolean
+put_positive (GVariantDict *spec, const char *key, const char *text, GError **error)
+{
+  guint64 number;
+
+  if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXINT32, &number, NULL))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--%s needs a whole number of at least 1, not “%s”", key, text);
+      return FALSE;
+    }
+  g_variant_dict_insert (spec, key, "u", (guint32)number);
+  return TRUE;
+}
+
+static gboolean
 parse_ranks (const char *text, guint32 *ret_ranks, GError **error)
 {
   guint64 ranks;
@@ -383,9 +398,9 @@ put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
         return FALSE;
       g_variant_dict_insert (spec, "ranks", "u", ranks);
     }
-  if (options->nodes && !put_count (spec, "nodes", "--nodes", options->nodes, error))
+  if (options->nodes && !put_positive (spec, "nodes", options->nodes, error))
     return FALSE;
-  if (options->slots && !put_count (spec, "slots", "--slots", options->slots, error))
+  if (options->slots && !put_positive (spec, "slots", options->slots, error))
     return FALSE;
   if (options->retries != -1 && !put_count (spec, "retries", "--retries", options->retries, error))
     return FALSE;
@@ -511,12 +526,14 @@ put_hosts (GVariantDict *spec, const InfJobOptions *options, GError **error)
     return TRUE;
   if (options->hosts && options->hostfile)
     return refuse_both ("--host", "--hostfile", error);
+  guint32 n_nodes = 0;
+  g_variant_dict_lookup (spec, "nodes", "u", &n_nodes);
   entries = options->hosts ? split_lists (options->hosts)
                            : inf_host_list_read_file (options->hostfile, error);
   if (entries && !entries[0])
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--host lists no hosts");
   else if (entries)
-    hosts = inf_host_list_resolve (entries, (guint)options->nodes, count_ranks (spec), error);
+    hosts = inf_host_list_resolve (entries, n_nodes, count_ranks (spec), error);
   if (hosts)
     g_variant_dict_insert (spec, "hosts", "^as", hosts);
   return hosts != NULL;

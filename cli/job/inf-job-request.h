@@ -7,8 +7,8 @@ G_BEGIN_DECLS
 /**
  * InfJobOptions:
  * @ranks: (nullable): `--ranks`, as written
- * @nodes: `--nodes`, 0 when not given
- * @slots: `--slots`, 0 when not given
+ * @nodes: (nullable): `--nodes`, as written
+ * @slots: (nullable): `--slots`, as written
  * @retries: `--retries`, -1 when not given
  * @inputs: (nullable) (array zero-terminated=1): `--input`, as written
  * @outputs: (nullable) (array zero-terminated=1): `--output`, patterns
@@ -38,8 +38,8 @@ G_BEGIN_DECLS
 typedef struct
 {
   char *ranks;
-  int nodes;
-  int slots;
+  char *nodes;
+  char *slots;
   int retries;
   char **inputs;
   char **outputs;

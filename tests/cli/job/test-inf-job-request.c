@@ -101,8 +101,8 @@ test_passes_on_what_options_say (Fixture *fixture, gconstpointer data)
 {
   char *outputs[] = { (char *)"*.txt", NULL };
   char *inputs[] = { fixture->numbers, NULL };
-  InfJobOptions options = { .nodes = 4,
-                            .slots = 2,
+  InfJobOptions options = { .nodes = (char *)"4",
+                            .slots = (char *)"2",
                             .retries = 0,
                             .inputs = inputs,
                             .outputs = outputs,
@@ -238,12 +238,12 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
 static void
 test_refuses_numbers_that_make_no_sense (Fixture *fixture, gconstpointer data)
 {
-  const InfJobOptions wrong[] = { { .nodes = -1, .retries = -1 },
-                                  { .slots = -3, .retries = -1 },
-                                  { .retries = -2 },
-                                  { .retries = -1, .time_limit = (char *)"soon" },
-                                  { .retries = -1, .memory = (char *)"much" },
-                                  { .retries = -1, .max_price = (char *)"1.2.3" } };
+  const InfJobOptions wrong[] = {
+    { .nodes = (char *)"-1", .retries = -1 },        { .nodes = (char *)"0", .retries = -1 },
+    { .slots = (char *)"-3", .retries = -1 },        { .retries = -2 },
+    { .retries = -1, .time_limit = (char *)"soon" }, { .retries = -1, .memory = (char *)"much" },
+    { .retries = -1, .max_price = (char *)"1.2.3" }
+  };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
     g_assert_null (build (&wrong[i], NULL, "hello", NULL));
