@@ -43,7 +43,9 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
     return TRUE;
   if (errno != EISDIR && errno != EPERM && errno != ENOTEMPTY)
     return FALSE;
-  fchmodat (dir_fd, name, 0700, 0);
+  /* Another user's directory can't be changed, but may still be removable. */
+  if (fchmodat (dir_fd, name, 0700, 0) != 0 && errno == ENOENT)
+    return TRUE;
   if (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0)
     return TRUE;
   if (depth >= MAX_DEPTH)
