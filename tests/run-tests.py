@@ -16,7 +16,7 @@ SOURCE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 N_CORES = len(os.sched_getaffinity(0))
 NOT_BY_DEFAULT = {"long", "slow"}
 PASSED = {"OK", "EXPECTEDFAIL"}
-PROGRESS_LINE = re.compile(r" *\d+/\d+ \S+(?: / | - )(?:infinity:)?(.*)")
+PROGRESS_LINE = re.compile(r" *\d+/\d+ \S+(?: / | - )(?:infinity:)?(\S+) +(.*)")
 MESON_SUMMARY = re.compile(r"Summary of Failures:$|Ok: +\d+ *$")
 SKIPPED_CASE = re.compile(r"^ok \d+ (?:- )?(.*?) *# SKIP *(.*)", re.MULTILINE)
 
@@ -92,7 +92,7 @@ class Run:
                 continue
             if progress := PROGRESS_LINE.match(line):
                 self.n_finished += 1
-                line = f"{self.n_finished:3}/{self.n_tests} {progress[1]}\n"
+                line = f"{self.n_finished:3}/{self.n_tests} {progress[1]:28} {progress[2]}\n"
             print(line, end="", flush=True)
 
     def print_summary(self, duration_s):

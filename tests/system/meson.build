@@ -92,8 +92,8 @@ long = ['inf-chat-faults', 'inf-crowded', 'inf-discovery', 'inf-every-state', 'i
   'inf-large-files', 'inf-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-table-faults', 'inf-udp-blocked']
 # the lab tests that .ci/run repeats under the sanitizers
-sanitized = ['inf-chat', 'inf-crash', 'inf-files', 'inf-hostile', 'inf-http', 'inf-internet', 'inf-killed', 'inf-run',
-  'inf-table']
+sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
+  'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-table']
 
 system_programs = {}
 foreach name, deps : system_tests
