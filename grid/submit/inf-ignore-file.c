@@ -53,6 +53,8 @@ add_line (InfIgnoreFile *file, char *line)
   if (!*line)
     return;
 
+  /* Git matches nothing with "./name", but that would send a file that the user excluded. */
+  line += g_str_has_prefix (line, "./");
   /* A pattern without a slash matches at any depth. A final "**" needs at least one component. */
   g_autofree char *anchored
       = g_strconcat (strchr (line, '/') ? "" : ANY_DEPTH "/", line + (*line == '/'),

@@ -16,22 +16,33 @@ static const char *const skipped_names[] = {
   "_darcs", ".env", ".ssh", ".gnupg", "__pycache__", NULL,
 };
 
+static gboolean
+is_skipped_name (const char *name)
+{
+  return g_strv_contains (skipped_names, name) || g_str_has_prefix (name, ".env.");
+}
+
 typedef struct
 {
   InfIgnoreFile *file; /* NULL if the directory has none */
-  gsize prefix_length; /* of the directory's path, with a final slash */
+  char *dir;           /* with a final slash */
+  char *real_dir;      /* the same, with symbolic links resolved */
 } Level;
 
 struct _InfInputFilter
 {
   char *real_root;
-  GArray *levels; /* of Level, from "/" down to the current directory */
+  GArray *levels; /* of Level: the parents of the real root, then "/" to the current directory */
 };
 
 static void
 level_clear (gpointer data)
 {
-  inf_ignore_file_free (((Level *)data)->file);
+  Level *level = data;
+
+  inf_ignore_file_free (level->file);
+  g_free (level->dir);
+  g_free (level->real_dir);
 }
 
 /**
@@ -44,7 +55,8 @@ gboolean
 inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
 {
   g_autofree char *path = g_build_filename (dir, INF_IGNORE_FILE_NAME, NULL);
-  Level level = { .prefix_length = strlen (path) - strlen (INF_IGNORE_FILE_NAME) };
+  g_autofree char *real_dir = realpath (dir, NULL);
+  Level level = { 0 };
   g_autoptr (GError) local = NULL;
   g_autofree char *text = NULL;
   const char *problem = NULL;
@@ -69,6 +81,8 @@ inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
       return FALSE;
     }
+  level.dir = g_build_filename (dir, "/", NULL);
+  level.real_dir = g_build_filename (real_dir ? real_dir : dir, "/", NULL);
   g_array_append_val (filter->levels, level);
   return TRUE;
 }
@@ -77,6 +91,22 @@ void
 inf_input_filter_leave (InfInputFilter *filter)
 {
   g_array_set_size (filter->levels, filter->levels->len - 1);
+}
+
+static gboolean
+enter_parents (InfInputFilter *filter, const char *root, GError **error)
+{
+  for (const char *slash = strchr (root, '/'); slash && slash[1]; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *dir = g_strndup (root, (gsize)(slash - root) + 1);
+      struct stat info;
+
+      /* Anybody could have put a file into a directory such as /tmp. */
+      if (stat (dir, &info) == 0 && !(info.st_mode & S_ISVTX)
+          && !inf_input_filter_enter (filter, dir, error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /**
@@ -97,16 +127,9 @@ inf_input_filter_new (const char *root, GError **error)
   filter->real_root = g_strdup (real_root ? real_root : root);
   filter->levels = g_array_new (FALSE, FALSE, sizeof (Level));
   g_array_set_clear_func (filter->levels, level_clear);
-  for (const char *slash = strchr (root, '/'); slash && slash[1]; slash = strchr (slash + 1, '/'))
-    {
-      g_autofree char *dir = g_strndup (root, (gsize)(slash - root) + 1);
-      struct stat info;
-
-      /* Anybody could have put a file into a directory such as /tmp. */
-      if (stat (dir, &info) == 0 && !(info.st_mode & S_ISVTX)
-          && !inf_input_filter_enter (filter, dir, error))
-        return NULL;
-    }
+  if ((!g_str_equal (root, filter->real_root) && !enter_parents (filter, filter->real_root, error))
+      || !enter_parents (filter, root, error))
+    return NULL;
   return g_steal_pointer (&filter);
 }
 
@@ -131,7 +154,7 @@ has_skipped_name (const InfInputFilter *filter, const char *path)
   while (names[i] && root[i] && g_str_equal (names[i], root[i]))
     i++;
   for (; names[i]; i++)
-    if (g_strv_contains (skipped_names, names[i]))
+    if (is_skipped_name (names[i]))
       return TRUE;
   return FALSE;
 }
@@ -179,6 +202,41 @@ link_leads_to_skipped (const InfInputFilter *filter, const char *link)
   return real && (has_skipped_name (filter, real) || is_state_file (real));
 }
 
+/* @is_real: whether @path has its symbolic links resolved */
+static InfIgnoreMatch
+match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
+              gboolean is_directory)
+{
+  InfIgnoreMatch match = INF_IGNORE_NO_MATCH;
+
+  for (guint i = filter->levels->len; match == INF_IGNORE_NO_MATCH && i-- > 0;)
+    {
+      const Level *level = &g_array_index (filter->levels, Level, i);
+      const char *dir = is_real ? level->real_dir : level->dir;
+
+      if (level->file && g_str_has_prefix (path, dir))
+        match = inf_ignore_file_match (level->file, path + strlen (dir), is_directory);
+    }
+  return match;
+}
+
+/* The target may also be inside an excluded directory, other than those that lead to the root. */
+static gboolean
+link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean is_directory)
+{
+  g_autofree char *path = realpath (link, NULL);
+
+  for (; path && *path; *strrchr (path, '/') = '\0', is_directory = TRUE)
+    {
+      if (g_str_has_prefix (filter->real_root, path)
+          && strchr ("/", filter->real_root[strlen (path)]))
+        break;
+      if (match_levels (filter, path, TRUE, is_directory) == INF_IGNORE_EXCLUDED)
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /**
  * inf_input_filter_skips:
  * @path: a child of the current directory
@@ -189,19 +247,18 @@ gboolean
 inf_input_filter_skips (const InfInputFilter *filter, const char *path, const struct stat *info,
                         gboolean is_link)
 {
-  if (g_strv_contains (skipped_names, strrchr (path, '/') + 1)
-      || (S_ISDIR (info->st_mode) && is_state_dir (path))
+  const Level *current = &g_array_index (filter->levels, Level, filter->levels->len - 1);
+  const char *name = strrchr (path, '/') + 1;
+  g_autofree char *real_path = g_strconcat (current->real_dir, name, NULL);
+  gboolean is_directory = S_ISDIR (info->st_mode);
+
+  if (is_skipped_name (name) || (is_directory ? is_state_dir (path) : is_state_file (real_path))
       || (is_link && link_leads_to_skipped (filter, path)))
     return TRUE;
-  for (guint i = filter->levels->len; i-- > 0;)
-    {
-      const Level *level = &g_array_index (filter->levels, Level, i);
-      InfIgnoreMatch match = level->file ? inf_ignore_file_match (
-                                 level->file, path + level->prefix_length, S_ISDIR (info->st_mode))
-                                         : INF_IGNORE_NO_MATCH;
-
-      if (match != INF_IGNORE_NO_MATCH)
-        return match == INF_IGNORE_EXCLUDED;
-    }
-  return FALSE;
+  InfIgnoreMatch match = match_levels (filter, path, FALSE, is_directory);
+  if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
+    match = match_levels (filter, real_path, TRUE, is_directory);
+  if (match != INF_IGNORE_NO_MATCH)
+    return match == INF_IGNORE_EXCLUDED;
+  return is_link && link_leads_to_ignored (filter, path, is_directory);
 }

@@ -16,6 +16,8 @@ test_patterns_match_as_in_git (void)
     { "*.o", "x.os", FALSE },
     { "x?[0-9]", "xa7", TRUE },
     { "x[!0-9]", "x7", FALSE },
+    { "./top", "top", TRUE },
+    { "./top", "a/top", FALSE },
     { "/top", "top", TRUE },
     { "/top", "a/top", FALSE },
     { "doc/*.txt", "doc/a.txt", TRUE },

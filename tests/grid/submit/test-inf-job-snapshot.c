@@ -269,6 +269,26 @@ test_ignore_files_nest (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_links_bypass_no_ignore_file (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p project/data project/private;"
+                  "printf '*.key\\n/data/old\\nprivate/\\n!wanted' >project/.infinityignore;"
+                  "ln -s project/data shortcut; cd project; touch private/x ok; cd data;"
+                  "touch kept old a.key .env.local; ln -s $PWD/a.key a; ln -s ../private/x b;"
+                  "ln -s ../ok c; ln -s ../private/x wanted");
+  add_input (fixture, ".", "shortcut");
+  assert_sends (fixture, "c kept wanted", ".env.local a a.key b old");
+}
+
+static void
+test_the_private_key_stays_here (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p node/results; cd node; touch identity jobs.db results/x");
+  add_input (fixture, ".", "node");
+  assert_sends (fixture, "results/x", "identity jobs.db");
+}
+
+static void
 test_an_unreadable_ignore_file_is_an_error (Fixture *fixture, gconstpointer data)
 {
   shell (fixture, "mkfifo case/.infinityignore");
@@ -322,6 +342,8 @@ main (int argc, char **argv)
   ADD ("links", test_links_disclose_nothing);
   ADD ("named-paths", test_named_paths_are_sent);
   ADD ("nested-ignore-files", test_ignore_files_nest);
+  ADD ("ignore-files-and-links", test_links_bypass_no_ignore_file);
+  ADD ("state-directory", test_the_private_key_stays_here);
   ADD ("unreadable-ignore-file", test_an_unreadable_ignore_file_is_an_error);
   ADD ("missing-input", test_a_missing_input_is_an_error);
   ADD ("file-and-directory", test_a_file_cannot_replace_a_directory);
