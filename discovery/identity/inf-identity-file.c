@@ -9,11 +9,13 @@
 #include <sys/stat.h>
 
 /* The file is a line that tells its version, and then
- *   1: the seed, 32 bytes, and the name
+ *   1: the seed, the public key and the name. Any 32 bytes are a valid seed, so only the public key
+ *      tells a damaged seed from another identity
  *   2: an #InfSealedIdentity */
 static const char plain_line[] = "infinity-identity-1\n";
 static const char sealed_line[] = "infinity-identity-2\n";
 #define LINE_SIZE_BYTES (sizeof plain_line - 1)
+#define KEYS_SIZE_BYTES (INF_SEED_SIZE_BYTES + sizeof (InfPublicKey))
 G_STATIC_ASSERT (sizeof plain_line == sizeof sealed_line);
 
 /**
@@ -65,14 +67,16 @@ inf_identity_file_free (InfIdentityFile *file)
 static InfIdentityFile *
 parse_plain (const char *data, gsize size_bytes, GError **error)
 {
-  gsize name_size = size_bytes - MIN (size_bytes, INF_SEED_SIZE_BYTES);
+  gsize name_size = size_bytes - MIN (size_bytes, KEYS_SIZE_BYTES);
 
-  if (size_bytes >= INF_SEED_SIZE_BYTES && name_size <= INF_NAME_MAX_BYTES
-      && !memchr (data + INF_SEED_SIZE_BYTES, '\0', name_size))
+  if (size_bytes >= KEYS_SIZE_BYTES && name_size <= INF_NAME_MAX_BYTES
+      && !memchr (data + KEYS_SIZE_BYTES, '\0', name_size))
     {
-      g_autofree char *name = g_strndup (data + INF_SEED_SIZE_BYTES, name_size);
+      g_autofree char *name = g_strndup (data + KEYS_SIZE_BYTES, name_size);
       g_autoptr (InfKeypair) keypair = inf_keypair_from_seed ((const guint8 *)data);
-      if (!*name || inf_name_is_valid (name))
+      const InfPublicKey *key = inf_keypair_get_public_key (keypair);
+      if (memcmp (data + INF_SEED_SIZE_BYTES, key, sizeof *key) == 0
+          && (!*name || inf_name_is_valid (name)))
         return inf_identity_file_new_plain (keypair, name);
     }
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "it is not an identity file");
@@ -135,12 +139,13 @@ inf_identity_file_encode (const InfIdentityFile *file)
       return g_bytes_new_take (data, LINE_SIZE_BYTES + size);
     }
   gsize name_size = strlen (file->name);
-  gsize size = LINE_SIZE_BYTES + INF_SEED_SIZE_BYTES + name_size;
+  gsize size = LINE_SIZE_BYTES + KEYS_SIZE_BYTES + name_size;
   char *data = sodium_malloc (size);
 
   memcpy (data, plain_line, LINE_SIZE_BYTES);
   memcpy (data + LINE_SIZE_BYTES, inf_keypair_get_seed (file->keypair), INF_SEED_SIZE_BYTES);
-  memcpy (data + LINE_SIZE_BYTES + INF_SEED_SIZE_BYTES, file->name, name_size);
+  memcpy (data + LINE_SIZE_BYTES + INF_SEED_SIZE_BYTES, &file->public_key, sizeof file->public_key);
+  memcpy (data + LINE_SIZE_BYTES + KEYS_SIZE_BYTES, file->name, name_size);
   return g_bytes_new_with_free_func (data, size, free_secret, data);
 }
 

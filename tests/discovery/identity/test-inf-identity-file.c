@@ -61,17 +61,29 @@ test_a_key_without_a_passphrase_comes_back (Fixture *fixture, gconstpointer data
   g_assert_null (file->sealed);
 }
 
-/* What nodes had before identities had names. */
 static void
 test_a_file_without_a_name_is_read (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfIdentityFile) file
       = save_and_load (fixture, inf_identity_file_new_plain (fixture->keypair, ""));
-  GStatBuf info;
 
-  g_assert_cmpint (g_stat (fixture->path, &info), ==, 0);
-  g_assert_cmpint (info.st_size, ==, strlen ("infinity-identity-1\n") + INF_SEED_SIZE_BYTES);
   g_assert_cmpstr (file->name, ==, "");
+}
+
+static void
+test_a_damaged_seed_is_not_another_identity (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfIdentityFile) file = inf_identity_file_new_plain (fixture->keypair, "");
+  g_autoptr (GBytes) bytes = inf_identity_file_encode (file);
+  gsize size_bytes = g_bytes_get_size (bytes);
+
+  for (gsize i = 0; i < size_bytes; i++)
+    {
+      guint8 *copy = g_memdup2 (g_bytes_get_data (bytes, NULL), size_bytes);
+      copy[i] ^= 1;
+      g_autoptr (GBytes) damaged = g_bytes_new_take (copy, size_bytes);
+      g_assert_null (inf_identity_file_parse (damaged, NULL));
+    }
 }
 
 static void
@@ -145,6 +157,7 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add ("/identity-file/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("a-key-without-a-passphrase-comes-back", test_a_key_without_a_passphrase_comes_back);
   ADD ("a-file-without-a-name-is-read", test_a_file_without_a_name_is_read);
+  ADD ("damaged-seed", test_a_damaged_seed_is_not_another_identity);
   ADD ("a-sealed-key-comes-back-sealed", test_a_sealed_key_comes_back_sealed);
   ADD ("the-seed-is-not-in-a-sealed-file", test_the_seed_is_not_in_a_sealed_file);
   ADD ("a-file-that-others-can-read-is-refused", test_a_file_that_others_can_read_is_refused);
