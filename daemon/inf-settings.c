@@ -16,6 +16,9 @@
 /* TCP itself gives up after a quarter of an hour. */
 #define MAX_PATIENCE_S 600
 #define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
+/* These two lines tell a truncated file from a short one that was written by hand. */
+#define FIRST_LINE "# Saved by Infinity. If you edit this file, keep the last line."
+#define LAST_LINE "# End of settings"
 
 static const InfSettings defaults = {
   .port = DEFAULT_PORT,
@@ -292,23 +295,33 @@ report_unknown_keys (GKeyFile *file)
     }
 }
 
-/* A typing error is for the user to correct, but nobody types a file that is not text. Hosting is
- * turned off because the owner's limits are lost. */
+/* A typing error is for the user to correct, and is not damage. */
+static gboolean
+is_damaged (const char *text, gsize size)
+{
+  g_autoptr (GKeyFile) file = g_key_file_new ();
+  gboolean is_utf8 = g_utf8_validate_len (text, size, NULL);
+
+  if (strncmp (text, FIRST_LINE, MIN (size, strlen (FIRST_LINE))) == 0)
+    return !is_utf8 || !strstr (text, LAST_LINE);
+  return !is_utf8
+         && (strlen (text) != size
+             || !g_key_file_load_from_data (file, text, size, G_KEY_FILE_NONE, NULL));
+}
+
+/* Hosting is turned off because the owner's limits are lost. */
 static gboolean
 replace_if_damaged (const char *state_dir, GError **error)
 {
   g_autofree char *path = settings_path (state_dir);
-  g_autoptr (GKeyFile) file = g_key_file_new ();
   g_autofree char *text = NULL;
   InfSettings settings = defaults;
   gsize size;
 
-  if (!g_file_get_contents (path, &text, &size, NULL) || g_utf8_validate_len (text, size, NULL)
-      || (strlen (text) == size
-          && g_key_file_load_from_data (file, text, size, G_KEY_FILE_NONE, NULL)))
+  if (!g_file_get_contents (path, &text, &size, NULL) || !is_damaged (text, size))
     return TRUE;
   settings.hosting = FALSE;
-  return inf_damaged_file_move_aside (path, "the settings are not text", error)
+  return inf_damaged_file_move_aside (path, "the settings are truncated or not text", error)
          && inf_settings_save (&settings, state_dir, error);
 }
 
@@ -334,6 +347,9 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
       return FALSE;
     }
+  /* A full disk may have kept a damaged file from being replaced. */
+  if (local_error && inf_damaged_file_exists (state_dir, "settings.ini"))
+    read.hosting = FALSE;
   g_clear_error (&local_error);
   report_unknown_keys (file);
 
@@ -486,9 +502,11 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
 {
   g_autofree char *path = settings_path (state_dir);
   g_autoptr (GKeyFile) file = make_key_file (settings);
+  g_autofree char *keys = g_key_file_to_data (file, NULL, NULL);
+  g_autofree char *text = g_strconcat (FIRST_LINE "\n\n", keys, "\n" LAST_LINE "\n", NULL);
   g_autoptr (GError) local_error = NULL;
 
-  if (g_key_file_save_to_file (file, path, &local_error))
+  if (g_file_set_contents (path, text, -1, &local_error))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
   return FALSE;

@@ -100,6 +100,33 @@ test_what_can_not_be_read_is_named (Fixture *fixture, gconstpointer data)
     }
 }
 
+/* The lost keys would otherwise get their defaults, which admit every client. */
+static void
+test_a_truncated_file_turns_hosting_off (Fixture *fixture, gconstpointer data)
+{
+  const InfSettings saved = { .hosting = TRUE, .clients = INF_ADMIT_LISTED };
+
+  for (off_t size_bytes = 0; size_bytes < 600; size_bytes += 37)
+    {
+      InfSettings loaded;
+      const char *name;
+
+      g_assert_true (inf_settings_save (&saved, fixture->dir, NULL));
+      g_assert_no_errno (truncate (fixture->path, size_bytes));
+      g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*truncated*");
+      g_assert_true (inf_settings_load (&loaded, fixture->dir, NULL));
+      g_test_assert_expected_messages ();
+      g_assert_false (loaded.hosting);
+
+      g_autoptr (GDir) dir = g_dir_open (fixture->dir, 0, NULL);
+      while ((name = g_dir_read_name (dir)))
+        {
+          g_autofree char *path = g_build_filename (fixture->dir, name, NULL);
+          g_unlink (path);
+        }
+    }
+}
+
 static void
 test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
 {
@@ -167,6 +194,7 @@ main (int argc, char **argv)
   ADD ("no-file-gives-the-defaults", test_no_file_gives_the_defaults);
   ADD ("what-is-saved-is-loaded", test_what_is_saved_is_loaded);
   ADD ("what-can-not-be-read-is-named", test_what_can_not_be_read_is_named);
+  ADD ("truncated-file", test_a_truncated_file_turns_hosting_off);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);
   ADD ("a-mistyped-key-is-named", test_a_mistyped_key_is_named);
   ADD ("limits-are-checked", test_limits_are_checked);
