@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -184,8 +185,14 @@ static void
 explain_end (Start *start, GError **error)
 {
   g_autofree char *tail = read_log_tail (start);
+  struct statvfs disk;
 
-  if (WIFSIGNALED (start->status))
+  /* The log can't say this. */
+  if (!*tail && fstatvfs (start->log_fd, &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0)
+    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                 "infinityd could not start, and the disk with %s is full; free some space there",
+                 start->state_dir);
+  else if (WIFSIGNALED (start->status))
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                  "infinityd was ended by signal %d while it started; its log %s ends:%s",
                  WTERMSIG (start->status), start->log_path, tail);

@@ -351,7 +351,11 @@ inf_gossip_start (InfGossip *self, GError **error)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
   inf_gossip_memory_recall (self->memory, self->core, now_us);
-  if (!inf_gossip_memory_save (self->memory, self->core, error))
+  /* A node must start on a full disk. A session number that comes from the clock is not repeated,
+   * but one that was counted up must be saved: nonces depend on it. */
+  if (inf_gossip_memory_get_session (self->memory) == (guint64)now_unix_us)
+    save_or_complain (self);
+  else if (!inf_gossip_memory_save (self->memory, self->core, error))
     {
       g_clear_pointer (&self->core, inf_gossip_core_free);
       g_clear_pointer (&self->socket, inf_gossip_socket_free);

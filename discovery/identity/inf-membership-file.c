@@ -106,6 +106,9 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
       = inf_wire_decode (bytes, INF_KIND_MEMBERSHIP_FILE, FILE_TYPE, MAX_SIZE_BYTES, error);
   InfMembership *membership = body ? membership_from_file (body, keypair, error) : NULL;
 
+  /* A damaged certificate fails with the code that a stranger's would get. */
+  if (!membership && error && !inf_error_is_malformed (*error))
+    (*error)->code = INF_ERROR_CORRUPT;
   if (!membership)
     g_prefix_error (error, "%s/" FILE_NAME ": ", state_dir);
   return membership;

@@ -100,18 +100,27 @@ test_damaged_job_store (void)
 }
 
 static void
-test_stopped_on_a_full_disk (void)
+test_restarted_on_a_full_disk (void)
 {
+  g_autofree char *infinity = grid_built ("cli/infinity");
+
   grid_shrink_disk (grid, "oak");
   for (guint i = 0; i < 10; i++)
     g_free (grid_submit (grid, "oak", "--nodes", "9", "taskadd", "--generate", "5", NULL));
   grid_set_disk_full (grid, "oak", TRUE);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_set_disk_full (grid, "oak", FALSE);
+  /* Closing the databases may have freed some space. */
+  grid_set_disk_full (grid, "oak", TRUE);
   grid_must (grid, "oak", "daemon", "start", NULL);
 
   g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
   g_assert_cmpint (grid_number (status, "jobs-active"), ==, 10);
+
+  /* A new node can't start there, and can't write its log either. */
+  must_sh ("oak", "INFINITY_HOME=$INFINITY_HOME/new %s daemon start 2>&1 | grep -q 'disk.*is full'",
+           infinity);
+  grid_set_disk_full (grid, "oak", FALSE);
+  grid_await_peers (grid);
 }
 
 static void
@@ -162,7 +171,8 @@ static void
 test_damaged_membership (void)
 {
   grid_must (grid, "elm", "daemon", "stop", NULL);
-  damage ("elm", "membership");
+  /* The file still decodes, but its certificate no longer matches the grid's key. */
+  must_sh ("elm", "printf damage | dd of=$INFINITY_HOME/membership bs=1 seek=8 conv=notrunc");
   grid_must (grid, "oak", "daemon", "stop", NULL);
   damage ("oak", "invites");
   grid_must (grid, "elm", "daemon", "start", NULL);
@@ -182,7 +192,7 @@ add_tests (void)
   g_test_add_func ("/state/damaged-files", test_damaged_files);
   g_test_add_func ("/state/damaged-identity", test_damaged_identity);
   g_test_add_func ("/state/damaged-membership", test_damaged_membership);
-  g_test_add_func ("/state/stopped-on-a-full-disk", test_stopped_on_a_full_disk);
+  g_test_add_func ("/state/restarted-on-a-full-disk", test_restarted_on_a_full_disk);
 }
 
 int
