@@ -86,13 +86,31 @@ has_script_name (const char *path)
                                path, G_REGEX_CASELESS, 0);
 }
 
+/* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
+static gboolean
+is_interpreted (const InfManifest *manifest, const char *path)
+{
+  char **argument = manifest->args;
+
+  while (*argument && **argument == '-')
+    argument++;
+  if (!*argument || !strstr (*argument, path)
+      || !g_regex_match_simple ("(^|/)((ba|da|k|t?c|tcl|z)?sh|gnuplot|julia|lua|node|octave|perl|"
+                                "php|python|Rscript|ruby)[\\d.]*$",
+                                manifest->program, 0, 0))
+    return FALSE;
+  g_autofree char *script = g_canonicalize_filename (*argument, "/job");
+  return g_str_has_prefix (script, "/job/") && g_str_equal (script + strlen ("/job/"), path);
+}
+
 static gboolean
 is_program (Export *export, const Item *item)
 {
   const char *path = item->output.path;
   char magic[4] = { 0 };
 
-  if (g_strcmp0 (path, export->manifest->program_path) == 0 || has_script_name (path))
+  if (g_strcmp0 (path, export->manifest->program_path) == 0 || has_script_name (path)
+      || is_interpreted (export->manifest, path))
     return TRUE;
   if (!S_ISREG (item->existing.st_mode))
     return FALSE;

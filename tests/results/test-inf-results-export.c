@@ -179,6 +179,20 @@ test_programs_are_not_replaced (Fixture *f, gconstpointer data)
 }
 
 static void
+test_interpreted_file_is_not_replaced (Fixture *f, gconstpointer data)
+{
+  g_free (f->manifest->program);
+  f->manifest->program = g_strdup ("bash");
+  g_strfreev (f->manifest->args);
+  f->manifest->args = g_strsplit ("-e ./steps state", " ", -1);
+  add_changed_input (f, "state", "old", 0644);
+  add_changed_input (f, "steps", "old", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_PROTECTED, "steps");
+  assert_noted (f, INF_EXPORT_REPLACED, "state");
+}
+
+static void
 test_only_conflicts_are_left_out (Fixture *f, gconstpointer data)
 {
   static const char *const paths[] = { "a.pyc", "differs", "fresh", "same" };
@@ -330,6 +344,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("unchanged-inputs", test_unchanged_inputs_are_replaced);
   ADD ("programs", test_programs_are_not_replaced);
+  ADD ("interpreted-file", test_interpreted_file_is_not_replaced);
   ADD ("conflicts", test_only_conflicts_are_left_out);
   ADD ("wildcards", test_wildcards_name_nothing_dangerous);
   ADD ("named", test_named_outputs_are_written);
