@@ -118,7 +118,7 @@ mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_d
 mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
 foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
   test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
-    protocol: 'tap', env: test_env, timeout: 120, depends: [grid_programs, mpi_features])
+    protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features])
 endforeach
 
 # what people type, with Open MPI 5

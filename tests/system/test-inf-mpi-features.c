@@ -8,6 +8,8 @@
  * argument "trixie", all hosts run Debian 13, which has Open MPI 5. */
 
 #define SEPARATE_FOLDERS "The hosts have separate folders"
+/* Ranks yield their core while they wait, so a job of one second can take 30 on a busy machine. */
+#define TIME_LIMIT "90s"
 
 static Grid *grid;
 static char *debian_13; /* NULL for this machine's system */
@@ -37,12 +39,14 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
   g_autofree char *ranks = g_strdup_printf ("%u", n_ranks);
   g_autofree char *expected = g_strdup_printf ("%s: %u ranks on %d hosts\n", family, n_ranks,
                                                strchr (hosts, ',') ? 2 : 1);
-  g_autoptr (GridResult) result
-      = grid_call (grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit",
-                   "30s", can_open_fuse () ? "--" : "--separate-folders", program, family, NULL);
+  g_autoptr (GridResult) result = grid_call (
+      grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit", TIME_LIMIT,
+      can_open_fuse () ? "--" : "--separate-folders", program, family, NULL);
 
   g_assert_cmpint (result->status, ==, 0);
   g_assert_cmpstr (result->out, ==, expected);
+  /* An ordinary job has no discarded files. */
+  g_assert_cmpstr (strstr (result->err, "Warning:"), ==, NULL);
   if (can_open_fuse ())
     g_assert_null (strstr (result->err, SEPARATE_FOLDERS));
 }
@@ -78,6 +82,24 @@ test_io (void)
     test_family ("io");
   else
     g_test_skip ("cannot open /dev/fuse; see tests/with-fuse.sh");
+}
+
+/* Open MPI removes its session files unless it is killed. Rank 3 waits until they exist, and leaves
+ * files whose names start like theirs. */
+static void
+test_session_files_are_not_reported (void)
+{
+  grid_write (grid, "oak", "abort.sh",
+              "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec ./mpi-features threads\n"
+              "until ls /dev/shm | grep -q segment; do sleep 0.05; done\n"
+              "for file in /tmp/* /dev/shm/*; do touch $file.left; done\n"
+              "touch /tmp/own; exit 7\n");
+  g_autoptr (GridResult) result = grid_call (
+      grid, "oak", "run", "--host", "oak,elm", "--slots", "2", "--time-limit", TIME_LIMIT,
+      "--separate-folders", "-i", program, "-i", "/tmp/abort.sh", "/bin/sh", "abort.sh", NULL);
+
+  g_assert_cmpint (result->status, ==, 7);
+  g_assert_nonnull (strstr (result->err, "discarded: /tmp/own. "));
 }
 
 static gboolean
@@ -154,6 +176,7 @@ add_tests (void)
     }
   g_test_add_func ("/mpi-features/one-sided-with-threads", test_one_sided_with_threads);
   g_test_add_func ("/mpi-features/spawn", test_spawn);
+  g_test_add_func ("/mpi-features/session-files", test_session_files_are_not_reported);
   g_test_add_func ("/mpi-features/io", test_io);
   g_test_add_func ("/separate-folders/plan-reports-them", test_plan_reports_separate_folders);
   g_test_add_func ("/separate-folders/io-is-refused", test_io_is_refused_without_fuse);
