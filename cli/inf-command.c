@@ -228,8 +228,8 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
     return command->main (argc, argv);
 
   context = make_context (command);
-  words = inf_option_words_normalize (argv, command->options, command->foreign_options,
-                                      command->is_strict, &error);
+  words = inf_argv_normalize (argv, command->options, command->foreign_options, command->is_strict,
+                              &error);
   gboolean is_parsed = words && g_option_context_parse_strv (context, &words, &error);
   /* GLib leaves the “--” where a word with a dash follows */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)

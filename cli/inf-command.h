@@ -1,7 +1,7 @@
 #pragma once
 
+#include "cli/inf-argv.h"
 #include "cli/inf-exit.h"
-#include "cli/inf-option-words.h"
 
 #include <glib.h>
 

@@ -73,11 +73,16 @@ inf_task_arguments_find_source (GVariant *task, char **args)
 {
   g_autoptr (GVariant) input = find_parameter (task, is_file, NULL);
   InfTaskSource source = input ? INF_TASK_SOURCE_MISSING : INF_TASK_SOURCE_OTHER;
+  const char *operand = NULL;
 
   for (; input && *args; args++)
     {
+      /* An option after an operand can still ask for standard input: "URL --input -". */
       if (**args != '-' || !(*args)[1])
-        return get_source_of_file (*args);
+        {
+          operand = operand ? operand : *args;
+          continue;
+        }
 
       g_autoptr (GVariant) parameter = find_parameter (task, is_named_by, *args);
       const char *value = get_attached_value (*args);
@@ -93,11 +98,11 @@ inf_task_arguments_find_source (GVariant *task, char **args)
         value = *++args;
       if (g_variant_equal (parameter, input))
         return get_source_of_file (value);
-      if (*get_text (parameter, "excludes")
+      if (!operand && *get_text (parameter, "excludes")
           && g_str_equal (get_text (parameter, "excludes"), get_text (input, "name")))
         return INF_TASK_SOURCE_OTHER;
     }
-  return source;
+  return operand ? get_source_of_file (operand) : source;
 }
 
 /**

@@ -1,6 +1,6 @@
 #include "cli/commands/inf-cmd-lab.h"
 
-#include "cli/inf-option-words.h"
+#include "cli/inf-argv.h"
 #include "common/inf-error.h"
 #include "lab/inf-lab-attach.h"
 #include "lab/inf-lab.h"
@@ -393,7 +393,7 @@ parse (const Subcommand *subcommand, char **argv, Options *options, char ***ret_
     g_option_context_set_description (context, subcommand->details);
   /* The options of the command to run are not ours. */
   g_option_context_set_strict_posix (context, TRUE);
-  *ret_words = inf_option_words_normalize (argv, (GOptionEntry *)entries->data, NULL, TRUE, error);
+  *ret_words = inf_argv_normalize (argv, (GOptionEntry *)entries->data, NULL, TRUE, error);
   return *ret_words && g_option_context_parse_strv (context, ret_words, error);
 }
 

@@ -177,7 +177,8 @@ check_unread_input (const char *reason, GError **error)
     g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                  "standard input would be ignored: %s. To run without it, add “</dev/null”",
                  reason);
-  else if (state == INF_RUN_INPUT_POSSIBLE && !inf_list_options.is_quiet)
+  else if (state == INF_RUN_INPUT_PENDING
+           || (state == INF_RUN_INPUT_POSSIBLE && !inf_list_options.is_quiet))
     inf_terminal_message ("Standard input is not passed to the job: %s.", reason);
   return state != INF_RUN_INPUT_GIVEN;
 }
@@ -228,10 +229,11 @@ check_submit_input (GVariant *task, GVariant *spec, GError **error)
   static const char reason[]
       = "only “infinity run” passes it on; use that, or send a file with --input";
   InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
+  gboolean may_lack_input = source == INF_TASK_SOURCE_MISSING || source == INF_TASK_SOURCE_UNKNOWN;
 
   /* The task would use random input instead, so a doubt is enough. */
   if (source == INF_TASK_SOURCE_STDIN
-      || (source == INF_TASK_SOURCE_MISSING && inf_run_input_probe () != INF_RUN_INPUT_NONE))
+      || (may_lack_input && inf_run_input_probe () != INF_RUN_INPUT_NONE))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                    "standard input would be ignored: %s", reason);

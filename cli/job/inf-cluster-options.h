@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cli/inf-option-words.h"
+#include "cli/inf-argv.h"
 
 G_BEGIN_DECLS
 

@@ -182,7 +182,7 @@ inf_run_input_probe (void)
   /* dash redirects in the parent too, but a loop has read from its file already. */
   gboolean is_own = lseek (STDIN_FILENO, 0, SEEK_CUR) == 0 || !is_inherited ();
   if (poll (&input, 1, is_own ? FIRST_BYTE_TIMEOUT_MS : 0) == 0)
-    return is_own ? INF_RUN_INPUT_POSSIBLE : INF_RUN_INPUT_NONE;
+    return is_own ? INF_RUN_INPUT_PENDING : INF_RUN_INPUT_NONE;
   if (ioctl (STDIN_FILENO, FIONREAD, &size_bytes) != 0 || size_bytes == 0)
     return INF_RUN_INPUT_NONE;
   return is_own ? INF_RUN_INPUT_GIVEN : INF_RUN_INPUT_POSSIBLE;

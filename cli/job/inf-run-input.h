@@ -14,14 +14,15 @@ typedef struct _InfRunInput InfRunInput;
 /**
  * InfRunInputState:
  * @INF_RUN_INPUT_NONE: a terminal, or no data
- * @INF_RUN_INPUT_POSSIBLE: data that may be meant for the calling script, or a pipe that is silent
- * so far
+ * @INF_RUN_INPUT_POSSIBLE: data that may be meant for the calling script
+ * @INF_RUN_INPUT_PENDING: a pipe to this very command that has no data yet
  * @INF_RUN_INPUT_GIVEN: data that was redirected to this very command
  */
 typedef enum
 {
   INF_RUN_INPUT_NONE,
   INF_RUN_INPUT_POSSIBLE,
+  INF_RUN_INPUT_PENDING,
   INF_RUN_INPUT_GIVEN,
 } InfRunInputState;
 

@@ -116,6 +116,8 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--time=1:2:3:4", "invalid time" },
     { "--time-limit 1h30", "needs the unit" },
     { "-h elm", "-h prints the help" },
+    { "-h=elm", "Unknown option -h=elm" },
+    { "--h elm", "--h" },
     { "-hots elm", "Unknown option -hots" },
     { "-host a:0", "NAME:SLOTS" },
     { "--hostfile DIR/bad", "bad, line 2" },

@@ -1,5 +1,5 @@
 lab_command = executable('lab-command', 'lab-command.c', '../../cli/commands/inf-cmd-lab.c',
-  '../../cli/inf-option-words.c',
+  '../../cli/inf-argv.c',
   dependencies: [lab_dep, json_dep])
 
 lab_net = executable('lab-net', 'lab-net.c')

@@ -63,6 +63,13 @@ test_unused_input_is_refused (void)
   assert_prints ("infinity run taskping <five; echo $?", "*would be ignored*\n125\n");
   assert_prints ("seq 5 | infinity submit taskadd; echo $?", "*would be ignored*\n2\n");
   assert_prints ("seq 5 | infinity submit /bin/cat; echo $?", "*would be ignored*\n2\n");
+  assert_prints ("sleep 1 | infinity submit taskadd -o total; echo $?", "*would be ignored*\n2\n");
+  assert_prints ("infinity submit taskfetch http://a.test --input -; echo $?",
+                 "*would be ignored*\n2\n");
+  /* The pipe may never get data, as under ssh, so this is only a warning. */
+  assert_prints (
+      "mkfifo slow; bash -c 'infinity job wait -q $(infinity submit -q /bin/cat <>slow)'",
+      "Standard input is not passed to the job*");
   /* This input is the loop's. */
   assert_prints ("seq 2 | while read n; do infinity job wait $(infinity submit -q /bin/echo $n) "
                  ">/dev/null 2>&1; echo $n $?; done",

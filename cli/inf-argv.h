@@ -22,8 +22,7 @@ typedef struct
 /* An option with this argument description takes two words, which reach it as "NAME=VALUE". */
 #define INF_OPTION_PAIR "NAME VALUE"
 
-char **inf_option_words_normalize (char **argv, const GOptionEntry *entries,
-                                   const InfForeignOption *foreign, gboolean is_strict,
-                                   GError **error);
+char **inf_argv_normalize (char **argv, const GOptionEntry *entries,
+                           const InfForeignOption *foreign, gboolean is_strict, GError **error);
 
 G_END_DECLS

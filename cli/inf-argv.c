@@ -1,4 +1,4 @@
-#include "cli/inf-option-words.h"
+#include "cli/inf-argv.h"
 
 #include <string.h>
 
@@ -96,9 +96,9 @@ add_letters (Reader *reader, const char *word, GError **error)
 }
 
 static gboolean
-is_help (const char *name)
+is_help (const char *word)
 {
-  return g_strv_contains ((const char *[]){ "h", "?", "help", NULL }, name);
+  return g_strv_contains ((const char *[]){ "-h", "-?", "-help", "--help", NULL }, word);
 }
 
 static gboolean
@@ -125,7 +125,7 @@ read_option (Reader *reader, const char *word, GError **error)
     entry = find_entry (reader->entries, foreign->ours);
   if (entry)
     return add_option (reader, entry, word, equals ? equals + 1 : NULL, error);
-  if (is_help (name))
+  if (is_help (word))
     g_strv_builder_add (reader->words, "--help");
   else if (word[1] == '-')
     g_strv_builder_add (reader->words, word);
@@ -135,7 +135,7 @@ read_option (Reader *reader, const char *word, GError **error)
 }
 
 /**
- * inf_option_words_normalize:
+ * inf_argv_normalize:
  * @argv: (array zero-terminated=1): a command's name, then its options and arguments
  * @entries: (nullable): its options
  * @foreign: (nullable): options of other programs that it translates or explains
@@ -146,8 +146,8 @@ read_option (Reader *reader, const char *word, GError **error)
  *   "--name=value"; arguments are unchanged
  */
 char **
-inf_option_words_normalize (char **argv, const GOptionEntry *entries,
-                            const InfForeignOption *foreign, gboolean is_strict, GError **error)
+inf_argv_normalize (char **argv, const GOptionEntry *entries, const InfForeignOption *foreign,
+                    gboolean is_strict, GError **error)
 {
   g_autoptr (GStrvBuilder) words = g_strv_builder_new ();
   Reader reader = { entries, foreign, argv + 1, words };
