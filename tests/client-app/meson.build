@@ -45,7 +45,7 @@ executable('jobs-probe', 'jobs-probe.c', dependencies: client_test_dep)
 # the app itself, as a screen reader meets it
 client_node = executable('client-node', 'client-node.c', dependencies: client_test_dep)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
-  test('client-accessible', xvfb_run,
+  test('client-accessible', desktop_session,
     args: [python_gi.full_path(), files('test-client-accessible.py'), infinity_client, client_node],
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif

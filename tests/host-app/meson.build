@@ -48,7 +48,7 @@ session_env.set('GIO_USE_VFS', 'local')
 session_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
-  test('host-accessible', xvfb_run,
+  test('host-accessible', desktop_session,
     args: [python_gi.full_path(), files('test-host-accessible.py'), infinity_host, host_node],
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif
