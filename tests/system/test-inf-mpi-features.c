@@ -38,7 +38,7 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
 {
   g_autofree char *ranks = g_strdup_printf ("%u", n_ranks);
   g_autofree char *expected = g_strdup_printf ("%s: %u ranks on %d hosts\n", family, n_ranks,
-                                               strchr (hosts, ',') ? 2 : 1);
+                                               strchr (hosts, ',') && n_ranks > 1 ? 2 : 1);
   g_autoptr (GridResult) result = grid_call (
       grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit", TIME_LIMIT,
       can_open_fuse () ? "--" : "--separate-folders", program, family, NULL);
@@ -67,11 +67,12 @@ test_one_sided_with_threads (void)
     test_family ("one-sided-threads");
 }
 
-/* Each host runs one parent and one child. */
+/* Each host runs one child. With parents on both hosts, the daemons of Open MPI 5.0.7 corrupt their
+ * heap, under plain mpirun too, so that version gets a single parent. */
 static void
 test_spawn (void)
 {
-  assert_family_passes ("spawn", "oak,elm", 2);
+  assert_family_passes ("spawn", "oak,elm", has_open_mpi_4 () ? 2 : 1);
 }
 
 /* Root can open /dev/fuse whatever its mode, so this runs in every lab that root starts. */
