@@ -123,8 +123,7 @@ derive_key (const InfSealedIdentity *self, const char *passphrase, GError **erro
       return NULL;
     }
   guint8 *key = sodium_malloc (crypto_secretbox_KEYBYTES);
-  g_autoptr (GBytes) header
-      = inf_wire_encode (INF_KIND_SEALED_IDENTITY, self->header);
+  g_autoptr (GBytes) header = inf_wire_encode (INF_KIND_SEALED_IDENTITY, self->header);
   crypto_generichash (key, crypto_secretbox_KEYBYTES, g_bytes_get_data (header, NULL),
                       g_bytes_get_size (header), stretched, sizeof stretched);
   sodium_memzero (stretched, sizeof stretched);

@@ -434,8 +434,9 @@ char *
 test_run_get_output (TestRun *run)
 {
   off_t size = lseek (run->output_fd, 0, SEEK_END);
-  char *text = g_malloc0 (size + 1);
 
+  g_assert (size >= 0);
+  char *text = g_malloc0 (size + 1);
   g_assert_cmpint (pread (run->output_fd, text, size, 0), ==, size);
   return text;
 }
