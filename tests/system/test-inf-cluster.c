@@ -7,144 +7,123 @@
 
 static Grid *grid;
 
-/* Runs @script in /tmp with `infinity` in its PATH, and a function `await` that polls a command. */
-static void
-assert_prints_on (const char *host, const char *script, const char *pattern)
-{
-  g_autofree char *root = grid_built (".");
-  g_autofree char *whole = g_strdup_printf ("PATH='%s/cli':'%s/daemon':$PATH; cd /tmp\n"
-                                            "await () { for i in $(seq 600); do eval \"$1\" && "
-                                            "return; sleep 0.05; done; echo timeout: $1; }\n"
-                                            "(%s\n) </dev/null >printed 2>&1",
-                                            root, root, script);
-
-  lab_fixture_sh (grid->lab, host, whole, NULL);
-  g_autofree char *printed = grid_read (grid, host, "printed");
-  if (g_pattern_match_simple (pattern, printed))
-    return;
-  g_printerr ("“%s” printed “%s”, not “%s”\n", script, printed, pattern);
-  g_test_fail ();
-}
-
-static void
-assert_prints (const char *script, const char *pattern)
-{
-  assert_prints_on ("oak", script, pattern);
-}
-
-static void
-write_script (const char *name, const char *lines)
-{
-  g_autofree char *text = g_strconcat ("#!/bin/sh\n", lines, "\n", NULL);
-  g_autofree char *chmod = g_strconcat ("chmod +x ", name, NULL);
-
-  grid_write (grid, "oak", name, text);
-  assert_prints (chmod, "");
-}
-
 static void
 test_tasks_use_their_input (void)
 {
-  assert_prints ("seq 10 | infinity run -n 3 --to piped taskadd && cat piped/sum.txt",
-                 "*added 10 integers*\n55\n");
-  assert_prints (
-      "seq 5 >five; infinity run --input five --to sent taskmult && cat sent/product.txt",
+  grid_assert_prints (grid, "seq 10 | infinity run -n 3 --to piped taskadd && cat piped/sum.txt",
+                      "*added 10 integers*\n55\n");
+  grid_assert_prints (
+      grid, "seq 5 >five; infinity run --input five --to sent taskmult && cat sent/product.txt",
       "*\n120\n");
-  assert_prints ("infinity run taskadd", "*Time limit: 1 hour.\n*added 1000000 random integers*");
-  assert_prints ("true | infinity run taskadd; echo $?", "*standard input, line 1: *\n65\n");
+  grid_assert_prints (grid, "infinity run taskadd",
+                      "*Time limit: 1 hour.\n*added 1000000 random integers*");
+  grid_assert_prints (grid, "true | infinity run taskadd; echo $?",
+                      "*standard input, line 1: *\n65\n");
 }
 
 static void
 test_unused_input_is_refused (void)
 {
-  assert_prints ("seq 5 >five; infinity run -i five taskadd --generate 5; echo $?",
-                 "*would not read the input “five”*\n125\n");
-  assert_prints ("infinity run taskadd -g 5 <five; echo $?", "*would be ignored*\n125\n");
-  assert_prints ("infinity run taskping <five; echo $?", "*would be ignored*\n125\n");
-  assert_prints ("seq 5 | infinity submit taskadd; echo $?", "*would be ignored*\n2\n");
-  assert_prints ("seq 5 | infinity submit /bin/cat; echo $?", "*would be ignored*\n2\n");
-  assert_prints ("sleep 1 | infinity submit taskadd -o total; echo $?", "*would be ignored*\n2\n");
-  assert_prints ("infinity submit taskfetch http://a.test --input -; echo $?",
-                 "*would be ignored*\n2\n");
+  grid_assert_prints (grid, "seq 5 >five; infinity run -i five taskadd --generate 5; echo $?",
+                      "*would not read the input “five”*\n125\n");
+  grid_assert_prints (grid, "infinity run taskadd -g 5 <five; echo $?",
+                      "*would be ignored*\n125\n");
+  grid_assert_prints (grid, "infinity run taskping <five; echo $?", "*would be ignored*\n125\n");
+  grid_assert_prints (grid, "seq 5 | infinity submit taskadd; echo $?", "*would be ignored*\n2\n");
+  grid_assert_prints (grid, "seq 5 | infinity submit /bin/cat; echo $?", "*would be ignored*\n2\n");
+  grid_assert_prints (grid, "sleep 1 | infinity submit taskadd -o total; echo $?",
+                      "*would be ignored*\n2\n");
+  grid_assert_prints (grid, "infinity submit taskfetch http://a.test --input -; echo $?",
+                      "*would be ignored*\n2\n");
   /* The pipe may never get data, as under ssh, so this is only a warning. */
-  assert_prints (
-      "mkfifo slow; bash -c 'infinity job wait -q $(infinity submit -q /bin/cat <>slow)'",
+  grid_assert_prints (
+      grid, "mkfifo slow; bash -c 'infinity job wait -q $(infinity submit -q /bin/cat <>slow)'",
       "Standard input is not passed to the job*");
   /* This input is the loop's. */
-  assert_prints ("seq 2 | while read n; do infinity job wait $(infinity submit -q /bin/echo $n) "
-                 ">/dev/null 2>&1; echo $n $?; done",
-                 "1 0\n2 0\n");
+  grid_assert_prints (
+      grid,
+      "seq 2 | while read n; do infinity job wait $(infinity submit -q /bin/echo $n) "
+      ">/dev/null 2>&1; echo $n $?; done",
+      "1 0\n2 0\n");
 }
 
 static void
 test_host_lists (void)
 {
-  write_script ("where", "echo $OMPI_COMM_WORLD_RANK $(hostname) $A");
-  assert_prints ("A=a infinity run -q -x A -host ash:1,elm:2 ./where | sort",
-                 "0 ash a\n1 elm a\n2 elm a\n");
-  assert_prints ("printf 'elm slots=2\\nash slots=2\\n' >hosts; infinity run -q -np 2 --hostfile "
-                 "hosts ./where | sort",
-                 "0 elm\n1 elm\n");
-  assert_prints ("infinity run -np 5 --hostfile hosts ./where", "*5 ranks don't fit*");
-  assert_prints ("infinity run -host elm:3 ./where", "*elm: * slots free, 3 asked*");
+  grid_write_script (grid, "where", "echo $OMPI_COMM_WORLD_RANK $(hostname) $A");
+  grid_assert_prints (grid, "A=a infinity run -q -x A -host ash:1,elm:2 ./where | sort",
+                      "0 ash a\n1 elm a\n2 elm a\n");
+  grid_assert_prints (
+      grid,
+      "printf 'elm slots=2\\nash slots=2\\n' >hosts; infinity run -q -np 2 --hostfile "
+      "hosts ./where | sort",
+      "0 elm\n1 elm\n");
+  grid_assert_prints (grid, "infinity run -np 5 --hostfile hosts ./where", "*5 ranks don't fit*");
+  grid_assert_prints (grid, "infinity run -host elm:3 ./where", "*elm: * slots free, 3 asked*");
 }
 
 /* Infinity's own parameter file sets this one too. */
 static void
 test_mca_takes_effect (void)
 {
-  write_script ("yields",
-                "ompi_info --param mpi all --level 9 --parsable | grep yield_when_idle:value");
-  assert_prints ("infinity run -q --mca mpi_yield_when_idle 0 ./yields", "*:value:false\n");
-  assert_prints ("infinity run -N 2 --mca btl ^openib taskadd -g 10", "*on 2 ranks*");
+  grid_write_script (grid, "yields",
+                     "ompi_info --param mpi all --level 9 --parsable | grep yield_when_idle:value");
+  grid_assert_prints (grid, "infinity run -q --mca mpi_yield_when_idle 0 ./yields",
+                      "*:value:false\n");
+  grid_assert_prints (grid, "infinity run -N 2 --mca btl ^openib taskadd -g 10", "*on 2 ranks*");
 }
 
 static void
 test_batch_scripts_are_refused (void)
 {
-  write_script ("batch", "#SBATCH --ntasks=2\nmpirun ./solver\necho finished");
-  assert_prints ("infinity jobs -q >before; for c in 'run ./batch' 'submit ./batch' 'run /bin/sh "
-                 "batch' 'run mpirun -n 2 ./solver'; do\n"
-                 "  infinity $c 2>error; echo $? $(grep -c 'infinity run -n 2 .*./solver' error)\n"
-                 "done; infinity jobs -q | cmp - before",
-                 "126 1\n126 1\n126 1\n126 1\n");
+  grid_write_script (grid, "batch", "#SBATCH --ntasks=2\nmpirun ./solver\necho finished");
+  grid_assert_prints (
+      grid,
+      "infinity jobs -q >before; for c in 'run ./batch' 'submit ./batch' 'run /bin/sh "
+      "batch' 'run mpirun -n 2 ./solver'; do\n"
+      "  infinity $c 2>error; echo $? $(grep -c 'infinity run -n 2 .*./solver' error)\n"
+      "done; infinity jobs -q | cmp - before",
+      "126 1\n126 1\n126 1\n126 1\n");
   /* as for sbatch: without a slash or execute permission */
-  assert_prints ("cat batch >plain; infinity submit batch; echo $?; infinity run ./plain; echo $?",
-                 "*other commands*-n 2 *./solver\n126\n*-n 2 *./solver\n126\n");
+  grid_assert_prints (
+      grid, "cat batch >plain; infinity submit batch; echo $?; infinity run ./plain; echo $?",
+      "*other commands*-n 2 *./solver\n126\n*-n 2 *./solver\n126\n");
 }
 
 /* The node checks too: the apps and HTTP don't go through the command line. */
 static void
 test_node_refuses (void)
 {
-  write_script ("batch", "#SBATCH --ntasks=2\nmpirun ./solver");
-  assert_prints (
+  grid_write_script (grid, "batch", "#SBATCH --ntasks=2\nmpirun ./solver");
+  grid_assert_prints (
+      grid,
       "infinity web listen --plain all >/dev/null 2>&1\n"
       "post () { curl -sS -w ' %{http_code}\\n' -H \"Authorization: Bearer $(infinity web token)\" "
       "-H \"Content-Type: application/$1\" --data-binary @- $(infinity web address | head "
       "-1)/api/jobs; }\n"
-      "echo '{\"program\": \"/tmp/batch\"}' | post json\n"
+      "printf '{\"program\": \"%s/batch\"}' $PWD | post json\n"
       "printf '[Infinity Job]\\nVersion=1\\nProgram=bash\\nArguments=batch;\\n"
-      "[Input 1]\\nPath=/tmp/batch\\n' | post x-infinity-job",
+      "[Input 1]\\nPath=%s/batch\\n' $PWD | post x-infinity-job",
       "*infinity run -n 2 * 400\n*infinity run -n 2 * 400\n");
 }
 
 static void
 test_hidden_launcher_fails_the_job (void)
 {
-  write_script ("hidden", "\"$@\" /bin/true; echo finished");
-  assert_prints ("infinity run -q ./hidden /usr/bin/mpirun; echo $?",
-                 "*has failed*inside a job*\n126\n");
-  assert_prints ("infinity run -q ./hidden srun 2>error; echo $? $(grep -c discarded error)",
-                 "*126 0\n");
-  assert_prints ("infinity run -q ./hidden mpiexec --version; echo $?",
-                 "mpiexec (Open MPI) *\nfinished\n0\n");
+  grid_write_script (grid, "hidden", "\"$@\" /bin/true; echo finished");
+  grid_assert_prints (grid, "infinity run -q ./hidden /usr/bin/mpirun; echo $?",
+                      "*has failed*inside a job*\n126\n");
+  grid_assert_prints (grid,
+                      "infinity run -q ./hidden srun 2>error; echo $? $(grep -c discarded error)",
+                      "*126 0\n");
+  grid_assert_prints (grid, "infinity run -q ./hidden mpiexec --version; echo $?",
+                      "mpiexec (Open MPI) *\nfinished\n0\n");
 }
 
 static void
 test_quiet_prints_only_the_warning (void)
 {
-  assert_prints ("infinity run -q -o run.out /bin/true", "Warning: no file matches*");
+  grid_assert_prints (grid, "infinity run -q -o run.out /bin/true", "Warning: no file matches*");
 }
 
 /* A closed terminal sends SIGHUP to the process group. The job ends only after that, when it gets
@@ -152,20 +131,22 @@ test_quiet_prints_only_the_warning (void)
 static void
 test_nohup (void)
 {
-  write_script ("waiter", "echo started; read line; echo got $line");
-  assert_prints_on ("elm",
-                    "infinity daemon stop >/dev/null 2>&1\n"
-                    "setsid sh -c 'echo $$ >group; exec nohup infinityd' >node.log 2>&1 &\n"
-                    "await 'test -S $INFINITY_HOME/bus'",
-                    "");
-  assert_prints ("infinity daemon stop >/dev/null 2>&1; mkfifo lines; : >out\n"
-                 "setsid sh -c 'echo $$ >group; trap : HUP; nohup infinity run --wait --host elm "
-                 "./waiter; echo status $?' <>lines >out 2>&1 &\n"
-                 "await 'grep -q started out'; kill -HUP -$(cat group)",
-                 "");
-  assert_prints_on ("elm", "kill -HUP -$(cat group)", "");
-  assert_prints (
-      "echo it 1<>lines; await 'grep -q ^status out'; grep -e ancel -e ^got -e ^status out",
+  grid_write_script (grid, "waiter", "echo started; read line; echo got $line");
+  grid_assert_prints_on (grid, "elm",
+                         "infinity daemon stop >/dev/null 2>&1\n"
+                         "setsid sh -c 'echo $$ >group; exec nohup infinityd' >node.log 2>&1 &\n"
+                         "await 'test -S $INFINITY_HOME/bus'",
+                         "");
+  grid_assert_prints (
+      grid,
+      "infinity daemon stop >/dev/null 2>&1; mkfifo lines; : >out\n"
+      "setsid sh -c 'echo $$ >group; trap : HUP; nohup infinity run --wait --host elm "
+      "./waiter; echo status $?' <>lines >out 2>&1 &\n"
+      "await 'grep -q started out'; kill -HUP -$(cat group)",
+      "");
+  grid_assert_prints_on (grid, "elm", "kill -HUP -$(cat group)", "");
+  grid_assert_prints (
+      grid, "echo it 1<>lines; await 'grep -q ^status out'; grep -e ancel -e ^got -e ^status out",
       "got it\nstatus 0\n");
 }
 

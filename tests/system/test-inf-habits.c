@@ -7,158 +7,145 @@
 
 static Grid *grid;
 
-/* @script has `infinity` and $mpi, and is in /tmp. */
-static void
-assert_prints (const char *script, const char *expected)
-{
-  g_autofree char *cli = grid_built ("cli");
-  g_autofree char *mpi = grid_built ("tests/system/system-mpi");
-  g_autofree char *whole = g_strdup_printf (
-      "PATH='%s':$PATH mpi='%s'; cd /tmp; (%s) </dev/null >printed 2>&1", cli, mpi, script);
-
-  lab_fixture_sh (grid->lab, "oak", whole, NULL);
-  g_autofree char *printed = grid_read (grid, "oak", "printed");
-  if (!g_pattern_match_simple (expected, printed))
-    {
-      g_printerr ("“%s” printed “%s”, not “%s”\n", script, printed, expected);
-      g_test_fail ();
-    }
-}
-
-static void
-write_script (const char *name, const char *lines)
-{
-  g_autofree char *text = g_strconcat ("#!/bin/sh\n", lines, "\n", NULL);
-  g_autofree char *chmod = g_strconcat ("chmod +x ", name, NULL);
-
-  grid_write (grid, "oak", name, text);
-  assert_prints (chmod, "");
-}
-
 /* env can start programs, and printenv can't. */
 static void
 test_without_mpiexec (void)
 {
-  assert_prints ("infinity run -q /usr/bin/env | grep -c ^PMIX_RANK", "1\n");
-  assert_prints (
-      "infinity run -q --env \"A=b 'c\" /usr/bin/printenv A PMIX_RANK OMPI_COMM_WORLD_RANK",
+  grid_assert_prints (grid, "infinity run -q /usr/bin/env | grep -c ^PMIX_RANK", "1\n");
+  grid_assert_prints (
+      grid, "infinity run -q --env \"A=b 'c\" /usr/bin/printenv A PMIX_RANK OMPI_COMM_WORLD_RANK",
       "b 'c\n0\n*exit status 1*");
-  assert_prints ("infinity run -q -- /usr/bin/printf '%s|' '' '#' : '$x'", "|#|:|$x|");
-  assert_prints ("yes 2>&- | infinity run -q /usr/bin/head -1; echo $?", "y\n0\n");
-  assert_prints ("head -c 3M /dev/urandom >bytes; infinity run -q /bin/cat <bytes | cmp - bytes",
-                 "");
-  assert_prints ("infinity run -t 1s /bin/sleep 60; echo $?", "*time limit*124\n");
+  grid_assert_prints (grid, "infinity run -q -- /usr/bin/printf '%s|' '' '#' : '$x'", "|#|:|$x|");
+  grid_assert_prints (grid, "yes 2>&- | infinity run -q /usr/bin/head -1; echo $?", "y\n0\n");
+  grid_assert_prints (
+      grid, "head -c 3M /dev/urandom >bytes; infinity run -q /bin/cat <bytes | cmp - bytes", "");
+  grid_assert_prints (grid, "infinity run -t 1s /bin/sleep 60; echo $?", "*time limit*124\n");
 }
 
 static void
 test_ranks_and_hosts (void)
 {
-  write_script ("where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
-  assert_prints ("infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
-  assert_prints ("infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u", "elm\nfir\n");
-  assert_prints ("infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort", "0 fir\n1 ash\n");
-  assert_prints ("infinity run --host yew ./where", "*yew: no member has this name*");
-  assert_prints ("infinity run -n 5 -N 2 --slots 2 ./where", "*5 ranks don't fit*");
+  grid_write_script (grid, "where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
+  grid_assert_prints (grid, "infinity run -n 7 ./where; echo $?", "* of 7 slots found*125\n");
+  grid_assert_prints (grid, "infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u",
+                      "elm\nfir\n");
+  grid_assert_prints (grid, "infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort",
+                      "0 fir\n1 ash\n");
+  grid_assert_prints (grid, "infinity run --host yew ./where", "*yew: no member has this name*");
+  grid_assert_prints (grid, "infinity run -n 5 -N 2 --slots 2 ./where", "*5 ranks don't fit*");
 }
 
 static void
 test_several_programs (void)
 {
-  write_script ("master", "echo $OMPI_COMM_WORLD_RANK master $A \"$@\"");
-  write_script ("worker", "echo $OMPI_COMM_WORLD_RANK worker $A \"$@\"");
-  assert_prints ("infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
-                 "0 master a x\n1 worker a y\n2 worker a y\n");
-  assert_prints ("infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
-  assert_prints ("infinity run -q -np 1 ./master -np : -np 1 /usr/bin/env echo 1 | sort",
-                 "0 master -np\n1\n");
-  assert_prints ("infinity run -n 1 ./master : -n 1 echo", "*write “/usr/bin/env echo”*");
-  assert_prints ("infinity run ./master worker", "worker is not sent along*");
-  assert_prints ("infinity run ./master a : b", "*write “--” before the program*");
+  grid_write_script (grid, "master", "echo $OMPI_COMM_WORLD_RANK master $A \"$@\"");
+  grid_write_script (grid, "worker", "echo $OMPI_COMM_WORLD_RANK worker $A \"$@\"");
+  grid_assert_prints (grid, "infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
+                      "0 master a x\n1 worker a y\n2 worker a y\n");
+  grid_assert_prints (grid, "infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
+  grid_assert_prints (grid, "infinity run -q -np 1 ./master -np : -np 1 /usr/bin/env echo 1 | sort",
+                      "0 master -np\n1\n");
+  grid_assert_prints (grid, "infinity run -n 1 ./master : -n 1 echo",
+                      "*write “/usr/bin/env echo”*");
+  grid_assert_prints (grid, "infinity run ./master worker", "worker is not sent along*");
+  grid_assert_prints (grid, "infinity run ./master a : b", "*write “--” before the program*");
 }
 
 static void
 test_free_slots_are_for_spawning (void)
 {
-  assert_prints ("yes | infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 2>errors", "3 answered\n");
+  grid_assert_prints (grid, "yes | infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 2>errors",
+                      "3 answered\n");
 }
 
 static void
 test_what_a_rank_finds (void)
 {
-  write_script (
-      "look",
+  grid_write_script (
+      grid, "look",
       "[ $(hostname) = elm ] || exit 0\n"
       "getent hosts fir; df -BM --output=size /tmp /dev/shm; [ $(ulimit -s) = $(ulimit -Hs) ]");
-  assert_prints ("infinity run -q --host elm,fir --memory 400M ./look && echo stack",
-                 "10.77.0.3 * fir*400M\n*400M\nstack\n");
+  grid_assert_prints (grid, "infinity run -q --host elm,fir --memory 400M ./look && echo stack",
+                      "10.77.0.3 * fir*400M\n*400M\nstack\n");
 }
 
 static void
 test_data_is_apart_from_the_rest (void)
 {
-  write_script ("mixed", "echo @infinity progress 0.5 half; echo data; echo trouble >&2; exit 3");
-  assert_prints ("infinity run ./mixed 2>errors; echo $?; grep -x trouble errors",
-                 "data\n3\ntrouble\n");
-  assert_prints ("infinity jobs rm mixed-1; infinity job show mixed-1", "*no job*");
-  assert_prints (
-      "infinity run ./nothing 2>errors; echo $?; infinity run ./errors 2>errors; echo $?",
+  grid_write_script (grid, "mixed",
+                     "echo @infinity progress 0.5 half; echo data; echo trouble >&2; exit 3");
+  grid_assert_prints (grid, "infinity run ./mixed 2>errors; echo $?; grep -x trouble errors",
+                      "data\n3\ntrouble\n");
+  grid_assert_prints (grid, "infinity jobs rm mixed-1; infinity job show mixed-1", "*no job*");
+  grid_assert_prints (
+      grid, "infinity run ./nothing 2>errors; echo $?; infinity run ./errors 2>errors; echo $?",
       "127\n126\n");
 }
 
 static void
 test_where_outputs_are (void)
 {
-  write_script ("logger", "echo mine >log.txt; mkfifo queue");
-  assert_prints ("infinity run -q --to logged ./logger; ls logged; cat logged/log.txt",
-                 "*Warning: 1 of the job's files*\nlog.txt\nmine\n");
-  assert_prints ("infinity run --to empty /bin/true", "*what it printed is in */results/true-1\n");
+  grid_write_script (grid, "logger", "echo mine >log.txt; mkfifo queue");
+  grid_assert_prints (grid, "infinity run -q --to logged ./logger; ls logged; cat logged/log.txt",
+                      "*Warning: 1 of the job's files*\nlog.txt\nmine\n");
+  grid_assert_prints (grid, "infinity run --to empty /bin/true",
+                      "*what it printed is in */results/true-1\n");
 
-  write_script ("scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
-  assert_prints ("mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -i case -o res/ -o typo "
-                 "--to scanned ./scan; find scanned -type f",
-                 "*no file matches the output pattern “typo”.\nscanned/res/deep/-180\n");
-  assert_prints ("mkdir linked; ln -s ../case linked/res; infinity run -q -i case --to linked "
-                 "--force ./scan; ls linked",
-                 "*blocks these outputs*res/deep/-180*\ncore\nres\n");
+  grid_write_script (grid, "scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
+  grid_assert_prints (
+      grid,
+      "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -i case -o res/ -o typo "
+      "--to scanned ./scan; find scanned -type f",
+      "*no file matches the output pattern “typo”.\nscanned/res/deep/-180\n");
+  grid_assert_prints (grid,
+                      "mkdir linked; ln -s ../case linked/res; infinity run -q -i case --to linked "
+                      "--force ./scan; ls linked",
+                      "*blocks these outputs*res/deep/-180*\ncore\nres\n");
 }
 
 static void
 test_nobody_listens (void)
 {
-  write_script ("dial", "[ $(hostname) = elm ] && bash -c ': </dev/tcp/fir/5000'; true");
-  assert_prints ("infinity run -q --host elm,fir ./dial", "*connect: Connection refused*");
+  grid_write_script (grid, "dial", "[ $(hostname) = elm ] && bash -c ': </dev/tcp/fir/5000'; true");
+  grid_assert_prints (grid, "infinity run -q --host elm,fir ./dial",
+                      "*connect: Connection refused*");
 }
 
 static void
 test_failures_are_explained (void)
 {
-  assert_prints (
+  grid_assert_prints (
+      grid,
       "infinity run -q -n 2 --slots 2 --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
       "132\n*rank 1 on ash met an illegal instruction*newer processor*");
-  assert_prints (
+  grid_assert_prints (
+      grid,
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
-  assert_prints ("infinity run --host elm,fir $mpi abort 0",
-                 "*is done*Warning: rank 1 on fir called MPI_Abort*");
+  grid_assert_prints (grid, "infinity run --host elm,fir $mpi abort 0",
+                      "*is done*Warning: rank 1 on fir called MPI_Abort*");
 }
 
 static void
 test_libraries (void)
 {
-  assert_prints ("echo 'int foo (void) { return 0; }' >foo.c\n"
-                 "echo 'int foo (void); int main (void) { return foo (); }' >main.c\n"
-                 "for name in libfoo.so.3 libmpich.so.12; do cc -shared -o $name foo.c; done\n"
-                 "cc -c main.c; cc -o plain main.o libfoo.so.3; cc -o mpich main.o libmpich.so.12\n"
-                 "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
-                 "");
-  assert_prints ("infinity run ./mpich; echo $?", "*linked with MPICH*before it ran*126\n");
-  assert_prints ("infinity run --host ash ./plain",
-                 "*ash: the program needs libfoo.so.3, which this host lacks*before it ran*");
-  assert_prints ("infinity run --host ash ./origin; echo $?",
-                 "*needs libfoo.so.3, which ash lacks*127\n");
-  assert_prints ("infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
-  assert_prints ("infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=/job ./plain; echo $?",
-                 "0\n");
+  grid_assert_prints (
+      grid,
+      "echo 'int foo (void) { return 0; }' >foo.c\n"
+      "echo 'int foo (void); int main (void) { return foo (); }' >main.c\n"
+      "for name in libfoo.so.3 libmpich.so.12; do cc -shared -o $name foo.c; done\n"
+      "cc -c main.c; cc -o plain main.o libfoo.so.3; cc -o mpich main.o libmpich.so.12\n"
+      "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
+      "");
+  grid_assert_prints (grid, "infinity run ./mpich; echo $?",
+                      "*linked with MPICH*before it ran*126\n");
+  grid_assert_prints (grid, "infinity run --host ash ./plain",
+                      "*ash: the program needs libfoo.so.3, which this host lacks*before it ran*");
+  grid_assert_prints (grid, "infinity run --host ash ./origin; echo $?",
+                      "*needs libfoo.so.3, which ash lacks*127\n");
+  grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
+  grid_assert_prints (
+      grid, "infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=/job ./plain; echo $?", "0\n");
 }
 
 /* The program saves, and stays until its owner's grace time is over. No other host is allowed, so
@@ -166,19 +153,21 @@ test_libraries (void)
 static void
 test_restart_files_come_home (void)
 {
-  write_script ("saver", "trap 'echo 7 > restart.1' TERM; echo up; sleep 1000 & wait; wait");
+  grid_write_script (grid, "saver",
+                     "trap 'echo 7 > restart.1' TERM; echo up; sleep 1000 & wait; wait");
   grid_refused (grid, 1, "5 to 90", "fir", "host", "set", "--grace", "4s", NULL);
   grid_must (grid, "fir", "host", "set", "--grace", "6s", NULL);
   g_autoptr (InfLabProcess) run
-      = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to", "/tmp/saved",
-                    "--restart-files", "restart.*", "/tmp/saver", NULL);
+      = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to",
+                    "/tmp/habits/restart-files-come-home/saved", "--restart-files", "restart.*",
+                    "/tmp/habits/restart-files-come-home/saver", NULL);
   grid_poll_log (grid, "oak", "saver-1", "up\n");
   gint64 paused_us = g_get_monotonic_time ();
   grid_must (grid, "fir", "host", "pause", "--stop", NULL);
   g_assert_cmpint (grid_await_exit (run), ==, 125);
   g_assert_cmpint (g_get_monotonic_time () - paused_us, >=, 6 * G_USEC_PER_SEC);
   g_assert_cmpint (g_get_monotonic_time () - paused_us, <, 30 * G_USEC_PER_SEC);
-  assert_prints ("cat saved/restart.1", "7\n");
+  grid_assert_prints (grid, "cat saved/restart.1", "7\n");
   grid_must (grid, "fir", "host", "resume", NULL);
 }
 
@@ -187,19 +176,20 @@ test_restart_files_come_home (void)
 static void
 test_all_ranks_may_save (void)
 {
-  write_script (
-      "pair",
+  grid_write_script (
+      grid, "pair",
       "[ -e restart ] && exec cp restart resumed\n"
       "trap 'trap - TERM; [ $(hostname) = elm ] && sleep 3 && echo 7 >>restart; exit 143' TERM\n"
       "echo $(hostname) up; sleep 1000 & wait");
-  g_autofree char *job = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to",
-                                      "/tmp/paired", "--restart-files", "restart",
-                                      "--separate-folders", "-t", "1m", "/tmp/pair", NULL);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to",
+                     "/tmp/habits/all-ranks-may-save/paired", "--restart-files", "restart",
+                     "--separate-folders", "-t", "1m", "/tmp/habits/all-ranks-may-save/pair", NULL);
   grid_poll_log (grid, "oak", job, "elm up\n");
   grid_poll_log (grid, "oak", job, "ash up\n");
   grid_must (grid, "ash", "host", "pause", "--stop", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
-  assert_prints ("cat paired/resumed", "7\n");
+  grid_assert_prints (grid, "cat paired/resumed", "7\n");
   /* so that oak is sure to know that it is back */
   grid_set_hosting (grid, "ash", FALSE);
   grid_must (grid, "ash", "host", "resume", NULL);
@@ -209,19 +199,20 @@ test_all_ranks_may_save (void)
 static void
 test_restart_after_a_death (void)
 {
-  write_script (
-      "solver",
+  grid_write_script (
+      grid, "solver",
       "if [ -e restart.elm ]; then echo * > seen.$INFINITY_HOST; echo 2 > step; exit; fi\n"
       "echo 1 | tee restart.$INFINITY_HOST step early; echo $INFINITY_HOST up; exec sleep 1000");
   g_autofree char *job
-      = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to", "/tmp/solved",
-                     "--restart-files", "restart.*", "--separate-folders", "/tmp/solver", NULL);
+      = grid_submit (grid, "oak", "-N", "2", "--host", "elm,ash,fir", "--to",
+                     "/tmp/habits/restart-after-a-death/solved", "--restart-files", "restart.*",
+                     "--separate-folders", "/tmp/habits/restart-after-a-death/solver", NULL);
   grid_poll_log (grid, "oak", job, "elm up\n");
   grid_poll_log (grid, "oak", job, "ash up\n");
   grid_signal_node (grid, "ash", SIGKILL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
-  assert_prints ("cd solved; echo *; cat seen.fir step",
-                 "early restart.elm seen.elm seen.fir step\nrestart.elm solver\n2\n");
+  grid_assert_prints (grid, "cd solved; echo *; cat seen.fir step",
+                      "early restart.elm seen.elm seen.fir step\nrestart.elm solver\n2\n");
   grid_must (grid, "oak", "results", "--verify", "solver-1", NULL);
 }
 

@@ -4,33 +4,6 @@
 
 static Grid *grid;
 
-/* Runs @script on oak, in a directory that belongs to the current test. */
-static void
-assert_prints (const char *script, const char *expected)
-{
-  g_autofree char *cli = grid_built ("cli");
-  g_autofree char *whole = g_strdup_printf (
-      "PATH='%s':$PATH; mkdir -p /tmp%s; cd /tmp%s; (%s) </dev/null >/tmp/printed 2>&1", cli,
-      g_test_get_path (), g_test_get_path (), script);
-
-  lab_fixture_sh (grid->lab, "oak", whole, NULL);
-  g_autofree char *printed = grid_read (grid, "oak", "printed");
-  if (!g_pattern_match_simple (expected, printed))
-    {
-      g_printerr ("“%s” printed “%s”, not “%s”\n", script, printed, expected);
-      g_test_fail ();
-    }
-}
-
-static void
-write_script (const char *name, const char *lines)
-{
-  g_autofree char *script
-      = g_strdup_printf ("cat >%s <<'END'\n#!/bin/sh\n%s\nEND\nchmod +x %s", name, lines, name);
-
-  assert_prints (script, "");
-}
-
 static void
 set_hosting (gboolean is_hosting)
 {
@@ -50,38 +23,43 @@ static void
 test_queued_jobs_keep_their_files_through_a_restart (void)
 {
   set_hosting (FALSE);
-  write_script ("copy", "cat p.txt >used");
-  assert_prints ("for t in 1 2; do echo T=$t >p.txt;"
-                 "infinity submit -q --input p.txt --to run$t ./copy >/dev/null; done",
-                 "");
-  assert_prints (
+  grid_write_script (grid, "copy", "cat p.txt >used");
+  grid_assert_prints (grid,
+                      "for t in 1 2; do echo T=$t >p.txt;"
+                      "infinity submit -q --input p.txt --to run$t ./copy >/dev/null; done",
+                      "");
+  grid_assert_prints (
+      grid,
       "infinity web listen --plain all >/dev/null 2>&1; echo T=3 >p.txt;"
       "printf '{\"program\": \"%s/copy\", \"inputs\": [[\"p.txt\", \"%s/p.txt\"]],"
       " \"to\": \"%s/run3\", \"wait-for-hosts\": true}' $PWD $PWD $PWD |"
       "curl -sS -H \"Authorization: Bearer $(infinity web token)\" --data-binary @- "
       "-H 'Content-Type: application/json' \"$(infinity web address | head -1)/api/jobs\"",
       "*\"copy-3\"*");
-  assert_prints ("sha256sum <copy | cut -c-64 >sums; echo T=1 | sha256sum | cut -c-64 >>sums;"
-                 "echo T=9 >p.txt; printf '#!/no/such/shell\\n' >copy;"
-                 "(infinity daemon stop && infinity daemon start) >/dev/null 2>&1",
-                 "");
+  grid_assert_prints (grid,
+                      "sha256sum <copy | cut -c-64 >sums; echo T=1 | sha256sum | cut -c-64 >>sums;"
+                      "echo T=9 >p.txt; printf '#!/no/such/shell\\n' >copy;"
+                      "(infinity daemon stop && infinity daemon start) >/dev/null 2>&1",
+                      "");
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_await_peer_state (grid, "oak", "ash", "alive");
   set_hosting (TRUE);
-  assert_prints (
-      "for t in 1 2 3; do infinity job wait copy-$t >/dev/null 2>&1; done; cat run?/used",
+  grid_assert_prints (
+      grid, "for t in 1 2 3; do infinity job wait copy-$t >/dev/null 2>&1; done; cat run?/used",
       "T=1\nT=2\nT=3\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "copy-1");
   g_autofree char *grep
       = g_strdup_printf ("grep -cf sums '%s/manifest.json'", grid_text (job, "result"));
-  assert_prints (grep, "3\n"); /* the program, the input, and the output that equals it */
+  grid_assert_prints (grid, grep,
+                      "3\n"); /* the program, the input, and the output that equals it */
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
 static void
 test_cancelling_releases_the_copies (void)
 {
-  assert_prints ("echo 1 >in; infinity submit -q --name stuck -N 9 --input in /bin/cat", "*");
+  grid_assert_prints (grid, "echo 1 >in; infinity submit -q --name stuck -N 9 --input in /bin/cat",
+                      "*");
   g_assert_false (has_no_objects (NULL));
   grid_must (grid, "oak", "job", "cancel", "stuck-1", NULL);
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
@@ -91,62 +69,71 @@ test_cancelling_releases_the_copies (void)
 static void
 test_inputs_keep_their_times (void)
 {
-  write_script ("show", "stat -c '%n %.9Y' show d d/a d/b d/link d/empty");
-  assert_prints ("mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
-                 "touch -d @1.000000001 show; touch -d @3.5 d/a; touch -d @3.25 d/b;"
-                 "touch -hd @4 d/link; touch -d @5 d/empty; touch -d @2 d;"
-                 "infinity run -q -N 2 --input d ./show | sort | uniq -c | tr -s ' '",
-                 " 2 d 2.000000000\n 2 d/a 3.500000000\n 2 d/b 3.250000000\n"
-                 " 2 d/empty 5.000000000\n 2 d/link 4.000000000\n 2 show 1.000000001\n");
+  grid_write_script (grid, "show", "stat -c '%n %.9Y' show d d/a d/b d/link d/empty");
+  grid_assert_prints (grid,
+                      "mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
+                      "touch -d @1.000000001 show; touch -d @3.5 d/a; touch -d @3.25 d/b;"
+                      "touch -hd @4 d/link; touch -d @5 d/empty; touch -d @2 d;"
+                      "infinity run -q -N 2 --input d ./show | sort | uniq -c | tr -s ' '",
+                      " 2 d 2.000000000\n 2 d/a 3.500000000\n 2 d/b 3.250000000\n"
+                      " 2 d/empty 5.000000000\n 2 d/link 4.000000000\n 2 show 1.000000001\n");
 }
 
 static void
 test_outputs_keep_their_times (void)
 {
-  write_script ("make", "mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
-                        "touch -d @3.000000001 d/a; touch -d @3.25 d/b; touch -hd @4 d/link;"
-                        "touch -d @5 d/empty; touch -d @2 d; touch -d @6 stamp");
-  assert_prints ("touch stamp same; infinity run -q -i stamp -i same --to out ./make &&"
-                 "infinity results make-1 --archive r.tar.gz >/dev/null 2>&1 &&"
-                 "tar xf r.tar.gz --warning=no-timestamp; ls out",
-                 "d\nstamp\n");
+  grid_write_script (grid, "make",
+                     "mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
+                     "touch -d @3.000000001 d/a; touch -d @3.25 d/b; touch -hd @4 d/link;"
+                     "touch -d @5 d/empty; touch -d @2 d; touch -d @6 stamp");
+  grid_assert_prints (grid,
+                      "touch stamp same; infinity run -q -i stamp -i same --to out ./make &&"
+                      "infinity results make-1 --archive r.tar.gz >/dev/null 2>&1 &&"
+                      "tar xf r.tar.gz --warning=no-timestamp; ls out",
+                      "d\nstamp\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "make-1");
   const char *const copies[] = { grid_text (job, "result"), "out", "make-1" };
   for (guint i = 0; i < G_N_ELEMENTS (copies); i++)
     {
       g_autofree char *script
           = g_strdup_printf ("cd '%s' && stat -c %%.9Y d d/a d/b d/link d/empty stamp", copies[i]);
-      assert_prints (script, "2.000000000\n3.000000001\n3.250000000\n4.000000000\n5.000000000\n"
-                             "6.000000000\n");
+      grid_assert_prints (grid, script,
+                          "2.000000000\n3.000000001\n3.250000000\n4.000000000\n5.000000000\n"
+                          "6.000000000\n");
     }
-  assert_prints ("infinity run -q -i stamp --to . ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
+  grid_assert_prints (
+      grid, "infinity run -q -i stamp --to . ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
 }
 
 static void
 test_a_retry_has_the_same_inputs_and_checkpoint_times (void)
 {
-  write_script ("solve", "[ -d state ] && { (cat in; stat -c %.1Y state state/*) >seen; exit; }\n"
-                         "mkdir state; touch -d @9.5 state/10; touch -d @9.1 state/9\n"
-                         "touch -d @8 state; echo up; exec sleep 1000");
-  assert_prints ("echo old >in; infinity submit -q -N 1 --host elm,ash --input in --to out "
-                 "--restart-files state ./solve",
-                 "*");
+  grid_write_script (grid, "solve",
+                     "[ -d state ] && { (cat in; stat -c %.1Y state state/*) >seen; exit; }\n"
+                     "mkdir state; touch -d @9.5 state/10; touch -d @9.1 state/9\n"
+                     "touch -d @8 state; echo up; exec sleep 1000");
+  grid_assert_prints (grid,
+                      "echo old >in; infinity submit -q -N 1 --host elm,ash --input in --to out "
+                      "--restart-files state ./solve",
+                      "*");
   grid_poll_log (grid, "oak", "solve-1", "up\n");
-  assert_prints ("echo new >in; rm solve", "");
+  grid_assert_prints (grid, "echo new >in; rm solve", "");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "solve-1");
   JsonArray *hosts = json_object_get_array_member (json_node_get_object (job), "hosts");
   grid_must (grid, json_array_get_string_element (hosts, 0), "host", "pause", "--stop", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", "solve-1"), ==, 0);
-  assert_prints ("cat out/seen", "old\n8.0\n9.5\n9.1\n");
+  grid_assert_prints (grid, "cat out/seen", "old\n8.0\n9.5\n9.1\n");
 }
 
 static void
 test_skipped_inputs_are_reported (void)
 {
-  assert_prints ("mkdir .git; touch .git/config .env a.o a.c; echo '*.o' >.infinityignore;"
-                 "infinity run --input . /bin/ls -A1 >/tmp/sent; cat /tmp/sent",
-                 "*Skipped .env, .git/, a.o (*\n.infinityignore\na.c\nls\n");
-  assert_prints ("infinity submit --input . --input .env /bin/true", "*Skipped .git/, a.o (*");
+  grid_assert_prints (grid,
+                      "mkdir .git; touch .git/config .env a.o a.c; echo '*.o' >.infinityignore;"
+                      "infinity run --input . /bin/ls -A1 >/tmp/sent; cat /tmp/sent",
+                      "*Skipped .env, .git/, a.o (*\n.infinityignore\na.c\nls\n");
+  grid_assert_prints (grid, "infinity submit --input . --input .env /bin/true",
+                      "*Skipped .git/, a.o (*");
   g_assert_cmpint (grid_wait (grid, "oak", "true-1"), ==, 0);
 }
 

@@ -5,49 +5,32 @@
 
 static Grid *grid;
 
-/* Runs @script in a directory named after the test. @expected: its output, with wildcards */
-static void
-assert_prints (const char *script, const char *expected)
-{
-  g_autofree char *cli = grid_built ("cli");
-  g_autofree char *mpi = grid_built ("tests/system/system-mpi");
-  g_autofree char *whole
-      = g_strdup_printf ("PATH='%s':$PATH mpi='%s'; mkdir -p /tmp%s; cd /tmp%s\n"
-                         "job () { printf '#!/bin/sh\\n%%s\\n' \"$1\" >job; chmod +x job; }\n"
-                         "(%s) </dev/null >/tmp/printed 2>&1; true",
-                         cli, mpi, g_test_get_path (), g_test_get_path (), script);
-
-  lab_fixture_sh (grid->lab, "oak", whole, NULL);
-  g_autofree char *printed = grid_read (grid, "oak", "printed");
-  if (!g_pattern_match_simple (expected, printed))
-    {
-      g_printerr ("“%s” printed “%s”, not “%s”\n", script, printed, expected);
-      g_test_fail ();
-    }
-}
-
 static void
 test_home_is_in_the_result (void)
 {
-  assert_prints ("job 'mkdir -p ~/results ~/.cache ~job/passwd; echo 1 >~/.cache/a\n"
-                 "echo 2 | tee ~/results/$INFINITY_HOST >~job/passwd/$INFINITY_HOST'\n"
-                 "infinity run -q --host elm --to one ./job; find one -type f | sort",
-                 "one/passwd/elm\none/results/elm\n");
-  assert_prints ("infinity run -q --host elm,ash --to two ./job; ls -A two two/results",
-                 "two:\npasswd\nresults\n\ntwo/results:\nash\nelm\n");
-  assert_prints ("infinity run -q --host elm,ash --separate-folders --to apart ./job\n"
-                 "ls apart/results",
-                 "ash\nelm\n");
+  grid_assert_prints (grid,
+                      "job 'mkdir -p ~/results ~/.cache ~job/passwd; echo 1 >~/.cache/a\n"
+                      "echo 2 | tee ~/results/$INFINITY_HOST >~job/passwd/$INFINITY_HOST'\n"
+                      "infinity run -q --host elm --to one ./job; find one -type f | sort",
+                      "one/passwd/elm\none/results/elm\n");
+  grid_assert_prints (grid, "infinity run -q --host elm,ash --to two ./job; ls -A two two/results",
+                      "two:\npasswd\nresults\n\ntwo/results:\nash\nelm\n");
+  grid_assert_prints (grid,
+                      "infinity run -q --host elm,ash --separate-folders --to apart ./job\n"
+                      "ls apart/results",
+                      "ash\nelm\n");
 }
 
 static void
 test_temporary_files_are_reported (void)
 {
-  assert_prints ("job '[ $INFINITY_HOST = elm ] && exit\n"
-                 "mkdir /tmp/a; echo 1 >/tmp/a/b; echo 2 >/dev/shm/c'\n"
-                 "infinity run -q --host ash ./job; echo $?",
-                 "*discarded: /tmp/a/b, /dev/shm/c. *\n0\n");
-  assert_prints (
+  grid_assert_prints (grid,
+                      "job '[ $INFINITY_HOST = elm ] && exit\n"
+                      "mkdir /tmp/a; echo 1 >/tmp/a/b; echo 2 >/dev/shm/c'\n"
+                      "infinity run -q --host ash ./job; echo $?",
+                      "*discarded: /tmp/a/b, /dev/shm/c. *\n0\n");
+  grid_assert_prints (
+      grid,
       "infinity submit -q --name left --host elm,ash ./job >/dev/null\n"
       "infinity job wait -q left; infinity results left",
       "Warning: *discarded: /tmp/a/b, /dev/shm/c. *Complete*no\n*/tmp/a/b *discarded*ash*");
@@ -57,65 +40,75 @@ test_temporary_files_are_reported (void)
 static void
 test_session_files_are_not_reported (void)
 {
-  assert_prints ("infinity run -q -n 4 --slots 2 --host elm,ash $mpi signal 9 >log 2>&1\n"
-                 "echo $?; grep -c discarded log",
-                 "137\n0\n");
+  grid_assert_prints (grid,
+                      "infinity run -q -n 4 --slots 2 --host elm,ash $mpi signal 9 >log 2>&1\n"
+                      "echo $?; grep -c discarded log",
+                      "137\n0\n");
 }
 
 static void
 test_second_run (void)
 {
-  assert_prints ("job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
-                 "echo step >>state; echo same >same'; echo start >state\n"
-                 "infinity run -q -i . --to . ./job >/dev/null 2>&1 &&\n"
-                 "infinity run -q --name second -i . --to . ./job; echo $?; cat state; echo\n"
-                 "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
-                 "*replaced in *: state. *\n0\nstart\nstep\nstep\n\nstart\nstep\n");
+  grid_assert_prints (
+      grid,
+      "job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
+      "echo step >>state; echo same >same'; echo start >state\n"
+      "infinity run -q -i . --to . ./job >/dev/null 2>&1 &&\n"
+      "infinity run -q --name second -i . --to . ./job; echo $?; cat state; echo\n"
+      "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
+      "*replaced in *: state. *\n0\nstart\nstep\nstep\n\nstart\nstep\n");
 }
 
 static void
 test_conflicts (void)
 {
-  assert_prints ("job 'echo new | tee \"my sum\" >more'; echo mine >'my sum'\n"
-                 "infinity submit -q --name sums --to . ./job >/dev/null\n"
-                 "infinity job wait sums 2>log; echo $?; cat 'my sum' more\n"
-                 "infinity results sums --to . 2>/dev/null; echo $?\n"
-                 "eval \"$(sed -n 's/.*: my sum. To overwrite them, run: //p' log)\" 2>/dev/null\n"
-                 "echo $?; cat 'my sum'",
-                 "125\nmine\nnew\n125\n0\nnew\n");
+  grid_assert_prints (
+      grid,
+      "job 'echo new | tee \"my sum\" >more'; echo mine >'my sum'\n"
+      "infinity submit -q --name sums --to . ./job >/dev/null\n"
+      "infinity job wait sums 2>log; echo $?; cat 'my sum' more\n"
+      "infinity results sums --to . 2>/dev/null; echo $?\n"
+      "eval \"$(sed -n 's/.*: my sum. To overwrite them, run: //p' log)\" 2>/dev/null\n"
+      "echo $?; cat 'my sum'",
+      "125\nmine\nnew\n125\n0\nnew\n");
 }
 
 static void
 test_unmatched_patterns (void)
 {
-  assert_prints (
+  grid_assert_prints (
+      grid,
       "job 'echo 1 >$INFINITY_HOST.dat'\n"
       "run='infinity run -q --host elm,ash --separate-folders'\n"
       "$run --name all -o run.out --to all ./job; echo $?; ls all; infinity results -q all",
       "*Warning: no file matches*“run.out”, so all outputs were kept*\n0\n"
       "ash.dat\nelm.dat\nWarning: no file matches*");
-  assert_prints ("infinity run -q --host elm,ash --separate-folders -o ash.dat -o typo --to some "
-                 "./job; ls some",
-                 "*Warning: no file matches the output pattern “typo”.\nash.dat\n");
+  grid_assert_prints (
+      grid,
+      "infinity run -q --host elm,ash --separate-folders -o ash.dat -o typo --to some "
+      "./job; ls some",
+      "*Warning: no file matches the output pattern “typo”.\nash.dat\n");
 }
 
 /* ash has no match, and lists its files before elm does. The second run checks the measurement. */
 static void
 test_unwanted_files_are_not_downloaded (void)
 {
-  assert_prints ("job '[ $INFINITY_HOST = ash ] && exec head -c 4M /dev/urandom >core\n"
-                 "echo 1 >sum; truncate -s 30M large'\n"
-                 "received () { cat /sys/class/net/eth0/statistics/rx_bytes; }\n"
-                 "for pattern in sum core; do before=$(received)\n"
-                 "infinity run -q --host elm,ash --separate-folders -o $pattern ./job\n"
-                 "echo $(($(received) - before > 4000000)); done",
-                 "0\n1\n");
+  grid_assert_prints (grid,
+                      "job '[ $INFINITY_HOST = ash ] && exec head -c 4M /dev/urandom >core\n"
+                      "echo 1 >sum; truncate -s 30M large'\n"
+                      "received () { cat /sys/class/net/eth0/statistics/rx_bytes; }\n"
+                      "for pattern in sum core; do before=$(received)\n"
+                      "infinity run -q --host elm,ash --separate-folders -o $pattern ./job\n"
+                      "echo $(($(received) - before > 4000000)); done",
+                      "0\n1\n");
 }
 
 static void
 test_host_cannot_plant_a_hook (void)
 {
-  assert_prints (
+  grid_assert_prints (
+      grid,
       "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp job tool; ln -s job l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook -o '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
