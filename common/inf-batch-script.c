@@ -14,8 +14,10 @@
 
 #define MAX_SCRIPT_BYTES (1 << 20)
 #define MAX_SCRIPTS 32
+#define MAX_LEFT_OUT_BYTES 1000
 
-const char *const inf_mpi_launchers[] = { "mpirun", "mpiexec", "srun", NULL };
+const char *const inf_mpi_launchers[]
+    = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
 
 static const char *const shells[]
     = { "sh", "bash", "dash", "ksh", "zsh", "csh", "tcsh", "source", ".", NULL };
@@ -24,26 +26,49 @@ static const char *const prefixes[]
     = { "if",   "then", "elif", "else",  "while", "until",   "do",     "!",       "{",       "exec",
         "eval", "env",  "time", "nohup", "nice",  "timeout", "stdbuf", "taskset", "numactl", NULL };
 
-/* The options of mpirun and Slurm that take values. */
+/* The same letter can mean something else to each launcher. */
+typedef enum
+{
+  DIALECT_MPIRUN, /* also ibrun */
+  DIALECT_SLURM,
+  DIALECT_APRUN,
+  N_DIALECTS,
+} Dialect;
+
 static const struct
 {
-  const char *names;
-  const char *ours; /* NULL: it is dropped */
+  const char *ours; /* NULL: there is no equivalent; "": none is needed */
   guint n_values;
+  const char *names[N_DIALECTS];
 } options[] = {
-  { "J job-name", "--name", 1 },
-  { "N nodes", "-N", 1 },
-  { "n np ntasks", "-n", 1 },
-  { "ntasks-per-node npernode ppn", "--slots", 1 },
-  { "t time", "--time", 1 },
-  { "mem", "--mem", 1 },
-  { "H host w nodelist", "--host", 1 },
-  { "hostfile machinefile", "--hostfile", 1 },
-  { "x", "-x", 1 },
-  { "mca gmca", "--mca", 2 },
-  { "c cpus-per-task o output e error p partition A account m distribution map-by rank-by bind-to "
-    "cpu-bind wdir wd D chdir mpi gres export mem-per-cpu timeout prefix f",
-    NULL, 1 },
+  { "--name", 1, { "", "J job-name", "" } },
+  { "-N", 1, { "", "N nodes", "" } },
+  { "-n", 1, { "n np c", "n ntasks", "n pes" } },
+  { "--slots", 1, { "N npernode ppn", "ntasks-per-node", "N pes-per-node" } },
+  { "--time", 1, { "", "t time", "" } },
+  { "--mem", 1, { "", "mem", "" } },
+  { "--host", 1, { "H host", "w nodelist", "" } },
+  { "--hostfile", 1, { "hostfile machinefile f", "", "" } },
+  { "--exclude", 1, { "", "x exclude", "" } },
+  { "-x", 1, { "x", "", "e" } },
+  { "--mca", 2, { "mca gmca", "", "" } },
+  { "",
+    0,
+    { "allow-run-as-root nooversubscribe q quiet v verbose",
+      "parsable Q quiet u unbuffered v verbose W wait", "q" } },
+  { "", 1, { "prefix", "mpi p partition A account q qos", "" } },
+  { NULL,
+    0,
+    { "oversubscribe use-hwthread-cpus report-bindings display-map tag-output timestamp-output "
+      "bynode byslot pernode nolocal",
+      "exclusive l label O overcommit overlap pty requeue", "B ss" } },
+  { NULL,
+    1,
+    { "map-by rank-by bind-to wdir wd timeout stdin output-filename rankfile npersocket "
+      "cpus-per-proc o",
+      "a array c cpus-per-task mem-per-cpu gres G gpus d dependency o output e error i input m "
+      "distribution cpu-bind D chdir export C constraint mail-type mail-user wrap",
+      "d cc j S m t L" } },
 };
 
 typedef struct
@@ -58,11 +83,16 @@ typedef struct
   char *directive_file;
   char *launcher; /* of the first call */
   char *launcher_file;
-  char *command; /* what that call runs */
+  char *command;      /* what that call runs */
+  gboolean runs_once; /* the call allocates nodes, but starts no ranks */
+  gboolean in_sbatch; /* its options override the directives */
+  GString *left_out;  /* options without an equivalent */
+  char *unknown;      /* an option that may or may not take the next word as its value */
 } Scan;
 
 static void scan_command (const InfShellWord *words, guint n_words, gpointer user_data);
 static void scan_comment (const char *line, gpointer user_data);
+static void scan_input (Scan *scan, const char *name);
 
 static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
 
@@ -77,6 +107,8 @@ scan_clear (Scan *scan)
   g_free (scan->launcher);
   g_free (scan->launcher_file);
   g_free (scan->command);
+  g_string_free (scan->left_out, TRUE);
+  g_free (scan->unknown);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Scan, scan_clear)
@@ -89,11 +121,11 @@ get_base_name (const char *path)
 
 /* Returns: the index in options[], or -1 */
 static int
-find_option (const char *name)
+find_option (const char *name, Dialect dialect)
 {
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     {
-      g_auto (GStrv) names = g_strsplit (options[i].names, " ", -1);
+      g_auto (GStrv) names = g_strsplit (options[i].names[dialect], " ", -1);
       if (g_strv_contains ((const char *const *)names, name))
         return (int)i;
     }
@@ -108,40 +140,66 @@ set_option (Scan *scan, int index, const char *value, const char *second)
   gboolean repeats = old && (options[index].n_values == 2 || g_str_equal (ours, "-x"));
 
   /* Slurm's variables repeat the directives, and are not set here. */
-  if (!ours || strstr (value, "SLURM_") || strstr (value, "PBS_"))
+  if (strstr (value, "SLURM_") || strstr (value, "PBS_"))
     g_steal_pointer (&old);
   else
     scan->settings[index] = g_strconcat (repeats ? old : "", " ", ours, " ", value,
                                          second ? " " : NULL, second, NULL);
 }
 
+/* @value: (nullable) */
+static void
+leave_out (Scan *scan, const char *option, const char *value)
+{
+  GString *list = scan->left_out;
+
+  if (list->len < MAX_LEFT_OUT_BYTES)
+    g_string_append_printf (list, "%s%s%s%s", list->len > 0 ? ", " : "", option, value ? " " : "",
+                            value ? value : "");
+  else if (!g_str_has_suffix (list->str, " and more"))
+    g_string_append (list, " and more");
+}
+
 /* Returns: how many of @words are options and their values */
 static guint
-read_options (Scan *scan, const InfShellWord *words, guint n_words, gboolean is_slurm)
+read_options (Scan *scan, const InfShellWord *words, guint n_words, Dialect dialect,
+              gboolean is_directive)
 {
   guint i = 0;
 
   while (i < n_words && words[i].source[0] == '-')
     {
       const char *word = words[i++].source, *start = word + strspn (word, "-");
-      gboolean has_number = start == word + 1 && *start && g_ascii_isdigit (start[1]);
-      g_autofree char *name = g_strndup (start, has_number ? 1 : strcspn (start, "="));
-      const char *value = has_number            ? start + 1
+
+      if (!*start)
+        break;
+      /* as in -n4 or -Jname */
+      gboolean is_attached = start == word + 1 && start[1]
+                             && (dialect == DIALECT_SLURM || g_ascii_isdigit (start[1]));
+      g_autofree char *name = g_strndup (start, is_attached ? 1 : strcspn (start, "="));
+      const char *value = is_attached           ? start + 1
                           : strchr (start, '=') ? strchr (start, '=') + 1
                                                 : NULL;
-      /* Two letters mean something else to Slurm than to mpirun. */
-      gboolean is_excluding = is_slurm && g_str_equal (name, "x");
-      int index = find_option (is_excluding                           ? "f"
-                               : !is_slurm && g_str_equal (name, "N") ? "ppn"
-                                                                      : name);
+      int index = find_option (name, dialect);
+      const char *ours = index >= 0 ? options[index].ours : NULL;
+      gboolean takes_next
+          = !value && i < n_words
+            && (index >= 0 ? options[index].n_values > 0 : words[i].source[0] != '-');
 
-      if (index < 0)
-        continue;
-      if (!value && i < n_words)
+      if (takes_next && index < 0 && !is_directive)
+        {
+          if (!scan->unknown)
+            scan->unknown = g_strdup (word);
+          return n_words;
+        }
+      if (takes_next)
         value = words[i++].source;
-      if (value)
-        set_option (scan, index, value,
-                    options[index].n_values == 2 && i < n_words ? words[i++].source : NULL);
+      const char *second
+          = ours && options[index].n_values == 2 && i < n_words ? words[i++].source : NULL;
+      if (!ours)
+        leave_out (scan, word, takes_next ? value : NULL);
+      else if (*ours && value && !(is_directive && scan->in_sbatch && scan->settings[index]))
+        set_option (scan, index, value, second);
     }
   return i;
 }
@@ -149,7 +207,7 @@ read_options (Scan *scan, const InfShellWord *words, guint n_words, gboolean is_
 static void
 read_directive (const InfShellWord *words, guint n_words, gpointer user_data)
 {
-  read_options (user_data, words, n_words, TRUE);
+  read_options (user_data, words, n_words, DIALECT_SLURM, TRUE);
 }
 
 static void
@@ -170,8 +228,12 @@ scan_comment (const char *line, gpointer user_data)
       scan->directive = g_strndup (line, strcspn (line, " \t"));
       scan->directive_file = g_strdup (scan->file);
     }
-  if (g_str_has_prefix (line, "#SBATCH") && !scan->launcher)
+  if (scan->launcher)
+    return;
+  if (g_str_has_prefix (line, "#SBATCH"))
     inf_shell_lex (line + strlen ("#SBATCH"), &funcs, scan);
+  else
+    leave_out (scan, line, NULL);
 }
 
 static gboolean
@@ -198,10 +260,27 @@ read_launch (Scan *scan, const InfShellWord *words, guint n_words)
     if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
       return;
 
+  gboolean is_sbatch = g_str_equal (name, "sbatch"), is_salloc = g_str_equal (name, "salloc");
+  Dialect dialect = is_sbatch || is_salloc || g_str_equal (name, "srun") ? DIALECT_SLURM
+                    : g_str_equal (name, "aprun")                        ? DIALECT_APRUN
+                                                                         : DIALECT_MPIRUN;
+  guint first = 1 + read_options (scan, words + 1, n_words - 1, dialect, FALSE);
+
+  /* These two start no ranks, but the script or command that they run may. */
+  scan->in_sbatch |= is_sbatch;
+  if (first < n_words && is_sbatch)
+    scan_input (scan, words[first].text);
+  else if (first < n_words && is_salloc && scan->n_scripts++ < MAX_SCRIPTS)
+    scan_command (words + first, n_words - first, scan);
+  if (scan->launcher)
+    return;
+
   GString *command = g_string_new (NULL);
-  guint first = 1 + read_options (scan, words + 1, n_words - 1, g_str_equal (name, "srun"));
+  scan->runs_once = is_sbatch || is_salloc;
   for (guint i = first; i < n_words; i++)
-    g_string_append_printf (command, " %s", words[i].source);
+    g_string_append_printf (command, " %s%s",
+                            is_sbatch && i == first && !strpbrk (words[i].text, "/$<>") ? "./" : "",
+                            words[i].source);
   if (command->len == 0)
     g_string_append (command, " PROGRAM");
   scan->command = g_string_free (command, FALSE);
@@ -365,19 +444,30 @@ explain (const Scan *scan)
   if (scan->directive)
     g_string_append_printf (text, "%s%s has %s lines, which Infinity does not read.",
                             scan->launcher ? " " : "", scan->directive_file, scan->directive);
+  if (scan->left_out->len > 0)
+    g_string_append_printf (text, " These options have no direct equivalent and are left out: %s.",
+                            scan->left_out->str);
+  if (scan->unknown)
+    {
+      g_string_append_printf (text,
+                              " The option %s is unknown, so no equivalent command can be "
+                              "given. Start the program as shown by “infinity run --help”.",
+                              scan->unknown);
+      return g_string_free (text, FALSE);
+    }
   if (scan->launcher_file)
     g_string_append (text,
                      " Run the script's other commands yourself, and replace that call with:");
   else
     g_string_append (text, scan->launcher ? " Use this command instead:"
-                                          : " Remove them, and use this command:");
+                                          : " Remove the lines, and use this command:");
   g_string_append (text, " infinity run");
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     {
       /* Without a launcher, Slurm runs the script once, however many tasks it asks for. */
       gboolean is_count = g_strv_contains ((const char *[]){ "-N", "-n", "--slots", NULL },
                                            options[i].ours ? options[i].ours : "");
-      if (scan->settings[i] && (scan->launcher || !is_count))
+      if (scan->settings[i] && ((scan->launcher && !scan->runs_once) || !is_count))
         g_string_append (text, scan->settings[i]);
     }
   /* A batch script expects the directory that it was submitted from. */
@@ -403,7 +493,7 @@ explain (const Scan *scan)
 gboolean
 inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **error)
 {
-  g_auto (Scan) scan = { .local_dir = local_dir };
+  g_auto (Scan) scan = { .local_dir = local_dir, .left_out = g_string_new (NULL) };
   g_autoptr (GVariantIter) commands = NULL;
   g_autofree const char **args = NULL;
   const char *program = "", **further_args;

@@ -17,16 +17,16 @@ void
 inf_launcher_stub_install (InfSandboxConfig *config, const char *open_mpi_version)
 {
   g_autoptr (GHashTable) paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autofree char *stub
-      = g_strdup_printf ("#!/bin/sh\n"
-                         "case $1 in\n"
-                         "  --version | -version | -V) echo \"${0##*/} (Open MPI) %s\"; exit ;;\n"
-                         "  --help | -h) ;;\n"
-                         "  *) : >" INF_LAUNCHER_MARKER_PATH " ;;\n"
-                         "esac\n"
-                         "echo \"${0##*/} can't run inside a job; use: infinity run $*\" >&2\n"
-                         "exit %d\n",
-                         open_mpi_version, INF_LAUNCHER_EXIT_STATUS);
+  g_autofree char *stub = g_strdup_printf (
+      "#!/bin/sh\n"
+      "case $1 in\n"
+      "  --version | -version | -V) echo \"${0##*/} (Open MPI) %s\"; exit ;;\n"
+      "  --help | -h) ;;\n"
+      "  *) : >" INF_LAUNCHER_MARKER_PATH " ;;\n"
+      "esac\n"
+      "echo \"${0##*/} can't run inside a job; pass the program itself to infinity run\" >&2\n"
+      "exit %d\n",
+      open_mpi_version, INF_LAUNCHER_EXIT_STATUS);
 
   for (const char *const *name = inf_mpi_launchers; *name; name++)
     {

@@ -316,7 +316,7 @@ check_launcher_calls (int status)
 {
   if (status != 0 || access (INF_LAUNCHER_MARKER_PATH, F_OK) != 0)
     return status;
-  fprintf (stderr, "The program called mpirun, mpiexec or srun, which can't run inside a job. "
+  fprintf (stderr, "The program called a launcher such as mpirun, which can't run inside a job. "
                    "Pass the MPI program itself to infinity run.\n");
   return INF_LAUNCHER_EXIT_STATUS;
 }

@@ -66,13 +66,40 @@ test_gives_the_equivalent_command (void)
       "--name melt -N 2 -n 8 --time 1-00:00:00 --input . --to . ./melt -in 'a b' >log 2>&1" },
     { "#SBATCH -n 4 --mem 2000\n./serial", "--mem 2000 --input . --to . ./job.sh" },
     { "#PBS -l nodes=2\n./serial", "--input . --to . ./job.sh" },
-    { "srun -n4 -c 2 -x yew --mpi=pmix ./a", "-n 4 --input . --to . ./a" },
+    { "srun -n4 -c 2 -x yew --mpi=pmix ./a", "-n 4 --exclude yew --input . --to . ./a" },
+    { "#SBATCH -Jmelt --unknown value -t 5\nsrun ./a",
+      "--name melt --time 5 --input . --to . ./a" },
+    { "mpirun -c 4 --unknown=1 --stdin none ./a", "-n 4 --input . --to . ./a" },
+    { "ibrun -n 4 ./a", "-n 4 --input . --to . ./a" },
+    { "aprun -n 8 -N 4 -d 2 -cc none ./a", "-n 8 --slots 4 --input . --to . ./a" },
+    { "salloc -N 2 mpirun -np 4 ./a", "-N 2 -n 4 --input . --to . ./a" },
+    { "sbatch -n 4 -t 5 absent.sh x", "--time 5 --input . --to . ./absent.sh x" },
     { "mpiexec --oversubscribe --bind-to core -x A -x B=1 \\\n --mca btl self,tcp -N 2 ./a",
       "--slots 2 -x A -x B=1 --mca btl self,tcp --input . --to . ./a" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
     assert_advice (check_script (scripts[i][0]), scripts[i][0], scripts[i][1]);
+}
+
+static void
+test_names_what_is_left_out (void)
+{
+  static const char *const scripts[][2] = {
+    { "#SBATCH --array=1-9\n#SBATCH -c 4 --mem-per-cpu 2G\n#SBATCH --gres=gpu:1 -d afterok:7\n"
+      "srun --cpus-per-task=2 ./a",
+      "*: --array=1-9, -c 4, --mem-per-cpu 2G, --gres=gpu:1, -d afterok:7, --cpus-per-task=2. *" },
+    { "#SBATCH --unknown value --exclusive\n./a", "*: --unknown value, --exclusive. *" },
+    { "#PBS -J 1-9\n./a", "*: #PBS -J 1-9. *" },
+    { "mpirun --unknown value -np 2 ./a", "*option --unknown is unknown*infinity run --help”." },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
+    {
+      g_autofree char *message = check_script (scripts[i][0]);
+      if (!message || !g_pattern_match_simple (scripts[i][1], message))
+        g_test_fail_printf ("%s: %s", scripts[i][0], message ? message : "accepted");
+    }
 }
 
 static void
@@ -135,6 +162,7 @@ test_command_lines (void)
   assert_advice (check_job ("/bin/sh -c 'cd x; mpirun -n 2 ./a'"), "sh -c", "-n 2 ./a");
   assert_advice (check_job ("bash -x batch.sh"), "bash", "-n 4 --input . --to . ./a");
   assert_advice (check_job ("./batch.py"), "Python", "--time 5 --input . --to . ./batch.py");
+  assert_advice (check_job ("sbatch -n 8 batch.sh"), "sbatch", "-n 8 --input . --to . ./a");
   g_assert_null (check_job ("./plain.py"));
   g_assert_null (check_job ("/bin/echo mpirun ./a"));
   g_assert_null (check_job ("/bin/cat batch.sh"));
@@ -171,6 +199,7 @@ main (int argc, char **argv)
   g_test_set_nonfatal_assertions ();
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
   g_test_add_func ("/batch-script/equivalent-command", test_gives_the_equivalent_command);
+  g_test_add_func ("/batch-script/left-out", test_names_what_is_left_out);
   g_test_add_func ("/batch-script/finds-calls", test_finds_calls);
   g_test_add_func ("/batch-script/accepts-mentions", test_accepts_mere_mentions);
   g_test_add_func ("/batch-script/command-lines", test_command_lines);
