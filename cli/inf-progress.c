@@ -23,6 +23,7 @@ struct _InfProgress
   GVariant *job;
   char *last_line;
   char *last_reason; /* of that line */
+  char *end_reason;  /* why the attempt is ending; not printed yet */
   gint64 held_up_us; /* when that line was printed, if it says what holds the job up; else 0 */
 };
 
@@ -49,6 +50,7 @@ inf_progress_free (InfProgress *progress)
   g_clear_pointer (&progress->job, g_variant_unref);
   g_free (progress->last_line);
   g_free (progress->last_reason);
+  g_free (progress->end_reason);
   g_free (progress);
 }
 
@@ -133,10 +135,20 @@ inf_progress_render_bar (GVariant *job, gsize width)
   return inf_text_fit (safe, MAX (width, 1));
 }
 
+static gboolean
+is_ending (GVariant *job)
+{
+  static const char *const states[] = { "collecting", "settling", "keeping", NULL };
+
+  return g_strv_contains (states, lookup_text (job, "state"));
+}
+
 static const char *
 lookup_reason (GVariant *job)
 {
-  return lookup_text (job, is_held_up (job) ? "progress-text" : "reason");
+  if (is_held_up (job))
+    return lookup_text (job, "progress-text");
+  return is_ending (job) ? "" : lookup_text (job, "reason");
 }
 
 static char *
@@ -184,9 +196,23 @@ draw_bar (InfProgress *progress)
   progress->is_drawn = TRUE;
 }
 
+/* The final report says why the job ended, so that reason is printed here only if a retry follows.
+ */
+static void
+report_retry (InfProgress *progress)
+{
+  g_autofree char *reason = g_steal_pointer (&progress->end_reason);
+
+  if (is_ending (progress->job))
+    progress->end_reason = g_strdup (lookup_text (progress->job, "reason"));
+  else if (reason && *reason && !g_str_equal (reason, lookup_reason (progress->job)))
+    inf_terminal_message ("retrying: %s", reason);
+}
+
 static void
 print_line (InfProgress *progress)
 {
+  const char *reason = lookup_reason (progress->job);
   g_autofree char *line = inf_progress_render_line (progress->job);
   gint64 held_up_us = is_held_up (progress->job) ? g_get_monotonic_time () : 0;
 
@@ -195,8 +221,6 @@ print_line (InfProgress *progress)
           && held_up_us - progress->held_up_us < HELD_UP_AGAIN_US))
     return;
   progress->held_up_us = held_up_us;
-  /* why a job has failed stays the same through all its last steps */
-  const char *reason = lookup_reason (progress->job);
   g_autofree char *shown
       = render_line (progress->job, g_strcmp0 (reason, progress->last_reason) == 0 ? "" : reason);
   inf_terminal_message ("%s", shown);
@@ -219,8 +243,10 @@ inf_progress_update (InfProgress *progress, GVariant *job)
   g_variant_ref (job);
   g_clear_pointer (&progress->job, g_variant_unref);
   progress->job = job;
-  if (!progress->is_terminal)
-    print_line (progress);
+  if (progress->is_terminal)
+    return;
+  report_retry (progress);
+  print_line (progress);
 }
 
 /**

@@ -5,6 +5,7 @@
 #include "cli/inf-list.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
@@ -117,6 +118,22 @@ print_part (const InfColumn *columns, GVariant *rows)
   inf_terminal_print (table);
 }
 
+/* Each message may end with a command to paste, so it gets a line of its own. */
+static void
+print_notice (GVariant *job)
+{
+  const char *notice = "";
+
+  g_variant_lookup (job, "notice", "&s", &notice);
+  g_auto (GStrv) lines = g_strsplit (notice, "\n", -1);
+  for (guint i = 0; lines[i]; i++)
+    {
+      g_autofree char *safe = inf_text_make_safe (lines[i]);
+      g_autofree char *line = g_strconcat (i == 0 ? "\n" : "", safe, "\n", NULL);
+      inf_terminal_print (line);
+    }
+}
+
 static int
 run_show (char **arguments, GError **error)
 {
@@ -129,6 +146,7 @@ run_show (char **arguments, GError **error)
   inf_list_print_record (inf_job_record_columns, job);
   if (inf_list_options.is_json)
     return INF_EXIT_SUCCESS;
+  print_notice (job);
   steps = inf_job_report_steps (job);
   costs = inf_job_report_costs (job);
   print_part (inf_job_step_columns, steps);
@@ -360,7 +378,7 @@ wait_for_job (InfClient *client, const char *name, GError **error)
     inf_list_print_record (inf_job_record_columns, job);
   if (!inf_list_options.is_quiet)
     {
-      g_autofree char *text = inf_job_report_end (job);
+      g_autofree char *text = inf_job_report_end (job, "");
       inf_terminal_message ("%s", text);
     }
   else if (g_variant_lookup (job, "notice", "&s", &notice) && *notice)

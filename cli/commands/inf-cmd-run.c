@@ -354,7 +354,7 @@ report_job (InfJobWatch *watch, GVariant *job)
     }
   if (!inf_list_options.is_quiet || !g_str_equal (state, "done"))
     {
-      g_autofree char *text = inf_job_report_end (job);
+      g_autofree char *text = inf_job_report_end (job, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
     }
   else if (*notice)

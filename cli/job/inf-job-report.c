@@ -41,15 +41,6 @@ format_elapsed (GVariant *row)
 }
 
 static char *
-format_notice (GVariant *row)
-{
-  const char *notice = "";
-
-  g_variant_lookup (row, "notice", "&s", &notice);
-  return *notice ? g_strdelimit (g_strdup (notice), "\n", ' ') : NULL;
-}
-
-static char *
 format_exit_status (GVariant *row)
 {
   gint32 status = -1;
@@ -107,7 +98,6 @@ const InfColumn inf_job_record_columns[] = {
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format = format_elapsed },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
-  { "notice", "Notice", INF_CELL_TEXT, .format = format_notice },
   { NULL },
 };
 
@@ -244,21 +234,43 @@ append_result (GString *text, GVariant *job)
     g_string_append_printf (text, "\n%s", notice);
 }
 
+/* Returns: (transfer full): @reason without its quote of a line that is in @printed */
+static char *
+remove_quote (const char *reason, const char *printed)
+{
+  static const char label[] = "; last words";
+
+  for (const char *colon = strstr (reason, ": "); colon; colon = strstr (colon + 1, ": "))
+    {
+      g_autofree char *line = g_strconcat ("\n", colon + 2, "\n", NULL);
+
+      if (!strstr (printed, line))
+        continue;
+      char *start = g_strndup (reason, (gsize)(colon - reason));
+      if (g_str_has_suffix (start, label))
+        start[strlen (start) - strlen (label)] = '\0';
+      return start;
+    }
+  return g_strdup (reason);
+}
+
 /**
  * inf_job_report_end:
  * @job: a job in a final state
+ * @printed: the program's error output that the user has just seen, which is not repeated
  *
  * Returns: (transfer full): what became of it, what it found, what it cost and where its outputs
  *   are, followed by its notice
  */
 char *
-inf_job_report_end (GVariant *job)
+inf_job_report_end (GVariant *job, const char *printed)
 {
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
+  g_autofree char *new_part = remove_quote (lookup_text (job, "reason"), printed);
   /* one line each, whatever it holds: a reason must not look like lines of ours */
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
-  g_autofree char *reason = inf_text_make_safe (lookup_text (job, "reason"));
+  g_autofree char *reason = inf_text_make_safe (new_part);
   g_autofree char *summary = inf_text_make_safe (lookup_text (job, "summary"));
 
   g_string_append_printf (text, "Job %s %s", name, choose_verb (lookup_text (job, "state")));

@@ -11,7 +11,7 @@ extern const InfColumn inf_job_record_columns[];
 
 char *inf_job_report_time_limit (GVariant *plan);
 char *inf_job_report_plan (GVariant *plan);
-char *inf_job_report_end (GVariant *job);
+char *inf_job_report_end (GVariant *job, const char *printed);
 GVariant *inf_job_report_steps (GVariant *job);
 GVariant *inf_job_report_costs (GVariant *job);
 

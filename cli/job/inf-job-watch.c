@@ -24,6 +24,7 @@
 
 #define CANCEL_TIMEOUT_S 45 /* of which the program has 30 to end by itself */
 #define SETTLE_TIMEOUT_S 30
+#define ERROR_TAIL_BYTES 8192
 
 struct _InfJobWatch
 {
@@ -42,6 +43,7 @@ struct _InfJobWatch
   InfProgress *progress;
   InfLogOutput *output;
   InfLogOutput *errors; /* NULL: they go to @output too */
+  GString *error_tail;
   guint64 log_offset;
   guint64 log_size;
   gboolean is_reading;
@@ -184,6 +186,11 @@ write_log (InfJobWatch *watch, GVariant *pieces, GError **error)
       g_variant_get_child (pieces, i, "(b@ay)", &is_error, &data);
       g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
       watch->log_offset += g_bytes_get_size (bytes);
+      if (is_error)
+        g_string_append_len (watch->error_tail, g_bytes_get_data (bytes, NULL),
+                             (gssize)g_bytes_get_size (bytes));
+      if (watch->error_tail->len > ERROR_TAIL_BYTES)
+        g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
       is_written = inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output,
                                          bytes, error);
     }
@@ -340,6 +347,7 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
   watch->client = client;
   watch->jobs = g_object_ref (jobs);
   watch->flags = flags;
+  watch->error_tail = g_string_new ("\n");
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
     watch->progress = inf_progress_new ();
@@ -383,6 +391,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
   g_clear_error (&watch->error);
+  g_string_free (watch->error_tail, TRUE);
   g_free (watch->id);
   g_free (watch);
 }
@@ -549,6 +558,14 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
   if (watch->errors && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->errors, &watch->error);
   return report_error (watch, error) ? g_variant_ref (watch->job) : NULL;
+}
+
+/* Returns: (transfer none): the end of the program's error output that the watch has printed. A
+ *   newline precedes each complete line */
+const char *
+inf_job_watch_get_errors (InfJobWatch *watch)
+{
+  return watch->error_tail->str;
 }
 
 /**

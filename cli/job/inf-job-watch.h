@@ -34,6 +34,7 @@ gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *
 gboolean inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error);
 
 GVariant *inf_job_watch_wait (InfJobWatch *watch, GError **error);
+const char *inf_job_watch_get_errors (InfJobWatch *watch);
 int inf_job_watch_get_signal (InfJobWatch *watch);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobWatch, inf_job_watch_free)

@@ -74,6 +74,33 @@ test_counts_attempts (void)
   g_assert_cmpstr (line, ==, "leasing (attempt 2)");
 }
 
+static void
+test_reason_is_printed_only_before_a_retry (void)
+{
+  static const char *const steps[][2] = { { "collecting", "elm died" },
+                                          { "settling", "elm died" },
+                                          { "planning", "" },
+                                          { "collecting", "ash died" },
+                                          { "keeping", "ash died" } };
+
+  if (!g_test_subprocess ())
+    {
+      g_test_trap_subprocess (NULL, 0, 0);
+      g_test_trap_assert_passed ();
+      g_test_trap_assert_stderr (
+          "collecting\nsettling\nretrying: elm died\nplanning\ncollecting\nkeeping\n");
+      return;
+    }
+  InfProgress *progress = inf_progress_new ();
+  for (guint i = 0; i < G_N_ELEMENTS (steps); i++)
+    {
+      g_autoptr (GVariant) job = g_variant_ref_sink (
+          g_variant_new_parsed ("{'state': <%s>, 'reason': <%s>}", steps[i][0], steps[i][1]));
+      inf_progress_update (progress, job);
+    }
+  inf_progress_free (progress);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -83,5 +110,6 @@ main (int argc, char **argv)
   g_test_add_func ("/progress/fits-any-width-and-any-words", test_fits_any_width_and_any_words);
   g_test_add_func ("/progress/lines-change-with-each-tenth", test_lines_change_with_each_tenth);
   g_test_add_func ("/progress/counts-attempts", test_counts_attempts);
+  g_test_add_func ("/progress/reason-before-retry", test_reason_is_printed_only_before_a_retry);
   return g_test_run ();
 }

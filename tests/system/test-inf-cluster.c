@@ -112,7 +112,11 @@ test_hidden_launcher_fails_the_job (void)
 {
   grid_write_script (grid, "hidden", "\"$@\" /bin/true; echo finished");
   grid_assert_prints (grid, "infinity run -q ./hidden /usr/bin/mpirun; echo $?",
-                      "*has failed*inside a job*\n126\n");
+                      "*inside a job*has failed*\n126\n");
+  grid_assert_prints (grid,
+                      "for l in sbatch salloc ibrun aprun; do infinity run -q ./hidden $l "
+                      ">/dev/null 2>&1; echo $?; done",
+                      "126\n126\n126\n126\n");
   grid_assert_prints (grid,
                       "infinity run -q ./hidden srun 2>error; echo $? $(grep -c discarded error)",
                       "*126 0\n");
