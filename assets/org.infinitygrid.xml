@@ -433,6 +433,7 @@
       to s               the directory that its outputs are to be copied to, "" for none
       copied-to s        the same once all of them are there           notice s          what is missing, was replaced or could not
                                                                         be written, one message per line; "" for nothing
+      lost-outputs b     whether it wrote output data that its result lacks
       log-bytes t                                     price t           of all its hosts, per second; 0 before they are leased
       worst-case t       what all attempts made and left cost together, at most; 0 before it is planned
 

@@ -82,13 +82,15 @@ inf_exit_beside_program (InfExit status)
 
 /* A script that goes on to use the outputs must know. */
 static gboolean
-lacks_copies (GVariant *job)
+lacks_outputs (GVariant *job)
 {
   const char *to = "", *copied_to = "";
+  gboolean has_lost_outputs = FALSE;
 
+  g_variant_lookup (job, "lost-outputs", "b", &has_lost_outputs);
   g_variant_lookup (job, "to", "&s", &to);
   g_variant_lookup (job, "copied-to", "&s", &copied_to);
-  return *to && !*copied_to;
+  return has_lost_outputs || (*to && !*copied_to);
 }
 
 /**
@@ -109,7 +111,7 @@ inf_exit_from_job (GVariant *job)
   g_variant_lookup (job, "cause", "@a{sv}", &cause);
 
   if (g_str_equal (state, "done"))
-    return lacks_copies (job) ? INF_EXIT_BESIDE_PROGRAM : INF_EXIT_SUCCESS;
+    return lacks_outputs (job) ? INF_EXIT_BESIDE_PROGRAM : INF_EXIT_SUCCESS;
   if (cause && g_variant_lookup (cause, "status", "i", &number))
     return number;
   if (cause && g_variant_lookup (cause, "signal", "i", &number))

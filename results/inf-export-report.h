@@ -8,7 +8,7 @@ G_BEGIN_DECLS
  * InfExportNote:
  * @INF_EXPORT_REPLACED: replaced an unchanged input, whose old version is now in the result
  * @INF_EXPORT_NOT_EXECUTABLE: was copied without its execute permission
- * @INF_EXPORT_WITHHELD: was not copied, because it is hidden or a symbolic link
+ * @INF_EXPORT_WITHHELD: was not copied, because it is hidden, a link or named like an option
  * @INF_EXPORT_CONFLICT: was not copied, because a different file exists
  * @INF_EXPORT_PROTECTED: the same, and the existing file is a program or script
  * @INF_EXPORT_BLOCKED: was not copied, because a link, directory or file is in its path

@@ -25,9 +25,10 @@ append_names (GString *text, const GPtrArray *names)
     g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", (char *)names->pdata[i]);
 }
 
-/* Reports the files that the job left and the result lacks. */
+/* Reports the files that the job left and the result lacks.
+ * @has_lost_data: whether that is an error */
 void
-inf_result_notice_add_missing (GString *notice, const InfManifest *manifest)
+inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gboolean has_lost_data)
 {
   g_autoptr (GPtrArray) temporary = g_ptr_array_new ();
   guint64 n_others = manifest->n_missing;
@@ -53,9 +54,9 @@ inf_result_notice_add_missing (GString *notice, const InfManifest *manifest)
     }
   if (n_others > 0)
     inf_result_notice_add (notice,
-                           "Warning: %" G_GUINT64_FORMAT " of the job's files could not be "
+                           "%s: %" G_GUINT64_FORMAT " of the job's files could not be "
                            "retrieved; “infinity results %s” says why.",
-                           n_others, manifest->job_name);
+                           has_lost_data ? "Error" : "Warning", n_others, manifest->job_name);
 }
 
 static gboolean
@@ -110,13 +111,20 @@ append_argument (GString *text, const char *argument)
   g_string_append_printf (text, " %s", quoted ? quoted : argument);
 }
 
+static gboolean
+needs_separator (const GPtrArray *files)
+{
+  for (guint i = 0; i < files->len; i++)
+    if (*(char *)files->pdata[i] == '-')
+      return TRUE;
+  return FALSE;
+}
+
 /* @files: (nullable): the outputs to name; FILE… stands for them if there are too many */
 static void
 append_command (GString *text, const InfExportReport *report, gboolean force,
                 const GPtrArray *files)
 {
-  gboolean needs_separator = FALSE;
-
   g_string_append (text, "infinity results");
   append_argument (text, report->name);
   g_string_append (text, " --to");
@@ -130,9 +138,7 @@ append_command (GString *text, const InfExportReport *report, gboolean force,
       g_string_append (text, " FILE…");
       return;
     }
-  for (guint i = 0; i < files->len; i++)
-    needs_separator |= *(char *)files->pdata[i] == '-';
-  if (needs_separator)
+  if (needs_separator (files))
     g_string_append (text, " --");
   for (guint i = 0; i < files->len; i++)
     append_argument (text, files->pdata[i]);
@@ -156,7 +162,7 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
     case INF_EXPORT_WITHHELD:
       g_string_append (text, "They remain in the result. To copy one that you trust, run: ");
       append_command (text, report, FALSE, NULL);
-      g_string_append (text, " FILE");
+      g_string_append (text, needs_separator (paths) ? " -- FILE" : " FILE");
       break;
     case INF_EXPORT_CONFLICT:
       g_string_append (text, "To overwrite them, run: ");
@@ -184,7 +190,7 @@ inf_result_notice_add_export (GString *notice, const InfExportReport *report)
   static const char *const headings[INF_EXPORT_N_NOTES] = {
     [INF_EXPORT_REPLACED] = "Inputs that the job changed were replaced in",
     [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
-    [INF_EXPORT_WITHHELD] = "Warning: hidden files and symbolic links were not copied to",
+    [INF_EXPORT_WITHHELD] = "Warning: hidden files, links and option-like names were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
     [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
     [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",

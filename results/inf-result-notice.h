@@ -9,7 +9,8 @@ G_BEGIN_DECLS
  * no final line break. Each function appends nothing if there is nothing to report. */
 
 void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRINTF (2, 3);
-void inf_result_notice_add_missing (GString *notice, const InfManifest *manifest);
+void inf_result_notice_add_missing (GString *notice, const InfManifest *manifest,
+                                    gboolean has_lost_data);
 void inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest);
 void inf_result_notice_add_export (GString *notice, const InfExportReport *report);
 

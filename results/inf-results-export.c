@@ -162,11 +162,11 @@ decide (Export *export, Item *item)
   if (mode != 0 && is_identical (export, item))
     {
       item->needs_time = S_ISREG (mode) && !is_program (export, item)
-                         && (is_trusted || inf_output_filter_names_hidden (patterns, job_path));
+                         && (is_trusted || inf_output_filter_names_risky (patterns, job_path));
       return is_trusted && output->is_executable && !(mode & S_IXUSR);
     }
   if (!is_trusted
-      && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_hidden (patterns, job_path)))
+      && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_risky (patterns, job_path)))
     {
       /* Many programs create an empty ~/.config/NAME. */
       if (!is_directory)

@@ -123,8 +123,8 @@ inf_result_words_export (GVariant *report)
     { "protected", N_ ("These programs or scripts already exist and were kept:") },
     { "blocked", N_ ("A link, folder or file is in the way of these files:") },
     { "failed", N_ ("These files could not be written:") },
-    { "withheld", N_ ("Hidden files and links are not saved to an existing folder. They remain in "
-                      "the result:") },
+    { "withheld", N_ ("Hidden files, links and names such as “-rf” are not saved to an existing "
+                      "folder. They remain in the result:") },
     { "not-executable", N_ ("These files were saved without execute permission:") },
     { "replaced", N_ ("The job changed these inputs. The old versions are in the result’s folder "
                       "“replaced-inputs”:") },

@@ -258,6 +258,7 @@ typedef struct
   InfJobSpec *spec;
   gboolean has_match; /* an output pattern matches a file of the last attempt */
   gboolean is_copied; /* all outputs are there */
+  gboolean has_lost_data;
   GString *notice;
   char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
   GHashTable *values; /* key → GBytes: what is read of them */
@@ -387,6 +388,39 @@ has_match (const Writing *writing)
   return FALSE;
 }
 
+/* Returns: how many of the files missing from @parts are temporary or have no content */
+static guint64
+count_harmless (const Writing *writing, const GPtrArray *parts)
+{
+  guint64 n = 0;
+
+  for (guint i = 0; i < parts->len; i++)
+    {
+      const InfJobPart *part = parts->pdata[i];
+      g_autoptr (InfFileList) all = inf_file_list_decode (part->outputs, NULL);
+      g_autoptr (InfFileList) wanted
+          = all ? inf_output_filter_apply (writing->spec, all, writing->has_match) : NULL;
+
+      for (guint j = 0; wanted && j < wanted->missing->len; j++)
+        {
+          InfMissingReason reason = ((InfMissingFile *)wanted->missing->pdata[j])->reason;
+          n += reason == INF_MISSING_TEMPORARY || reason == INF_MISSING_SPECIAL
+               || reason == INF_MISSING_OUTSIDE;
+        }
+    }
+  return n;
+}
+
+static gboolean
+has_lost_data (const Writing *writing)
+{
+  guint64 n_missing = writing->manifest->n_missing;
+
+  return n_missing > 0
+         && n_missing > count_harmless (writing, writing->parts)
+                            + count_harmless (writing, writing->earlier);
+}
+
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
@@ -396,7 +430,6 @@ fill_result (Writing *writing, GError **error)
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
   add_inputs (writing);
-  writing->has_match = has_match (writing);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfManifestHost *host = manifest->hosts->pdata[i];
@@ -476,9 +509,11 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   Writing *writing = task_data;
   GError *error = NULL;
 
+  writing->has_match = has_match (writing);
   if (write_result (writing, &error))
     {
-      inf_result_notice_add_missing (writing->notice, writing->manifest);
+      writing->has_lost_data = has_lost_data (writing);
+      inf_result_notice_add_missing (writing->notice, writing->manifest, writing->has_lost_data);
       inf_result_notice_add_patterns (writing->notice, writing->manifest);
       if (writing->to)
         copy_outputs (writing);
@@ -551,6 +586,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_task_propagate_boolean (G_TASK (result), &keeping->error))
     {
       inf_job_set_result (keeping->job, writing->is_copied ? writing->to : NULL,
+                          writing->has_lost_data,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       if (keeping->writer->table)
         g_hash_table_foreach (writing->values, put_value, keeping);

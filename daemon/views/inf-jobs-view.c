@@ -122,6 +122,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert (&dict, "result", "s", result);
   g_variant_dict_insert (&dict, "unkept", "s", text_or_empty (inf_job_get_unkept (job)));
   g_variant_dict_insert (&dict, "copied-to", "s", text_or_empty (inf_job_get_copied_to (job)));
+  g_variant_dict_insert (&dict, "lost-outputs", "b", inf_job_has_lost_outputs (job));
   g_variant_dict_insert (&dict, "to", "s", text_or_empty (inf_job_get_spec (job)->to));
   g_variant_dict_insert (&dict, "notice", "s", text_or_empty (inf_job_get_notice (job)));
   g_variant_dict_insert (&dict, "log-bytes", "t",

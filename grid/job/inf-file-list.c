@@ -184,7 +184,7 @@ inf_missing_reason_to_text (InfMissingReason reason)
     [INF_MISSING_TEMPORARY] = "discarded with the temporary directory",
     [INF_MISSING_SPECIAL] = "neither a file nor a folder",
     [INF_MISSING_UNREADABLE] = "it can't be read",
-    [INF_MISSING_NAME] = "its name doesn't print, has a “\\” or begins with “-”",
+    [INF_MISSING_NAME] = "its name is reserved or not printable UTF-8",
     [INF_MISSING_DEEP] = "it lies too deep",
     [INF_MISSING_MANY] = "there are too many files",
   };

@@ -334,7 +334,7 @@ inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
       if (event->flag)
         {
           g_autofree char *notice = g_strconcat ("Warning: ", event->text, NULL);
-          inf_job_set_result (job, NULL, notice);
+          inf_job_set_result (job, NULL, FALSE, notice);
         }
     }
   else if (host)

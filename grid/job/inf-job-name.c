@@ -11,7 +11,7 @@ is_printable (const char *name, gsize length)
   if (!g_utf8_validate (name, (gssize)length, NULL))
     return FALSE;
   for (const char *c = name; c < name + length; c = g_utf8_next_char (c))
-    if (*c == '/' || *c == '\\' || !g_unichar_isprint (g_utf8_get_char (c)))
+    if (*c == '/' || !g_unichar_isprint (g_utf8_get_char (c)))
       return FALSE;
   return TRUE;
 }
@@ -23,32 +23,19 @@ static gboolean
 is_safe_component (const char *name, gsize length)
 {
   return length > 0 && length <= INF_JOB_NAME_MAX_BYTES && name[0] != '.' && name[0] != '-'
-         && is_printable (name, length);
-}
-
-/* Simulations call folders by their time, which may be "-180" or "-1e-05". Taken for options,
- * digits do no harm. */
-static gboolean
-is_option (const char *name, gsize length)
-{
-  char *end;
-
-  if (name[0] != '-')
-    return FALSE;
-  g_ascii_strtod (name, &end);
-  return !g_ascii_isdigit (name[1]) || end != name + length
-         || strspn (name, "-+.0123456789e") < length;
+         && is_printable (name, length) && !memchr (name, '\\', length);
 }
 
 /* Programs hide files of their own, which belong to what they leave. What begins with OWN_PREFIX is
- * being copied. */
+ * being copied. Where an archive of a result is unpacked on Windows, "..\" leaves the directory. */
 static gboolean
 is_file_name (const char *name, gsize length)
 {
   gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
 
-  return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_option (name, length) && !is_dots
-         && !g_str_has_prefix (name, OWN_PREFIX) && is_printable (name, length);
+  return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_dots
+         && !g_str_has_prefix (name, OWN_PREFIX) && !g_strstr_len (name, (gssize)length, "..\\")
+         && is_printable (name, length);
 }
 
 /**
@@ -69,8 +56,8 @@ inf_job_name_is_safe (const char *name)
  * @path: a path from anyone
  *
  * Returns: whether @path can be that of a file in /job or in a result's folder: relative, at most
- *   %INF_JOB_PATH_MAX_BYTES long and %INF_JOB_PATH_MAX_DEPTH deep, and made of printable names, of
- *   which none but a number begins with '-'. They may be hidden
+ *   %INF_JOB_PATH_MAX_BYTES long and %INF_JOB_PATH_MAX_DEPTH deep, and made of printable names.
+ *   They may be hidden or begin with '-'
  */
 gboolean
 inf_job_path_is_safe (const char *path)

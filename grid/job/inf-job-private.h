@@ -62,6 +62,7 @@ struct _InfJob
   char *log_path;
   /* Of its result, in columns of their own: */
   char *copied_to;
+  gboolean has_lost_outputs;
   char *notice;
 };
 

@@ -411,13 +411,22 @@ inf_job_get_notice (const InfJob *job)
   return job->notice;
 }
 
+/* Whether the job wrote output data that its result lacks. */
+gboolean
+inf_job_has_lost_outputs (const InfJob *job)
+{
+  return job->has_lost_outputs;
+}
+
 /* @copied_to, @notice: (nullable) */
 void
-inf_job_set_result (InfJob *job, const char *copied_to, const char *notice)
+inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
+                    const char *notice)
 {
   g_free (job->copied_to);
   g_free (job->notice);
   job->copied_to = g_strdup (copied_to);
+  job->has_lost_outputs = has_lost_outputs;
   job->notice = g_strdup (notice);
 }
 

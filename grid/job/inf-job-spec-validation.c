@@ -115,8 +115,7 @@ validate_input (const InfJobInput *input, GHashTable *names, GError **error)
   if (!inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input “%s” can't be a file's name in /job: a printable path below it, of which "
-                   "no part begins with '-'",
+                   "input “%s” can't be a file's name in /job: a printable path below it",
                    input->name);
       return FALSE;
     }

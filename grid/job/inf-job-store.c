@@ -11,7 +11,7 @@
  * table of their own, so that the folder of a job that was removed is not given to another. */
 
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, record, name, cause, unkept, copied_to, notice"
+#define COLUMNS "spec, record, name, cause, unkept, copied_to, notice, lost_outputs"
 
 struct _InfJobStore
 {
@@ -25,7 +25,7 @@ static const char tables[]
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* cause: the reason as a code and fields; unkept: why the result was not saved */
-      "  cause BLOB, unkept TEXT, copied_to TEXT, notice TEXT);"
+      "  cause BLOB, unkept TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
       /* one index for each kind of listing, so that none reads jobs that it does not show */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
       "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
@@ -173,9 +173,9 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (store->db,
                         "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, "
-                        "?12, ?13) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
+                        "?12, ?13, ?14) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
                         "reason = ?5, spent_ucredits = ?7, spec = ?8, record = ?9, cause = ?10, "
-                        "unkept = ?11, copied_to = ?12, notice = ?13",
+                        "unkept = ?11, copied_to = ?12, notice = ?13, lost_outputs = ?14",
                         error);
   if (!statement)
     return FALSE;
@@ -194,6 +194,7 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   sqlite3_bind_text (statement, 11, inf_job_get_unkept (job), -1, SQLITE_TRANSIENT);
   sqlite3_bind_text (statement, 12, inf_job_get_copied_to (job), -1, SQLITE_TRANSIENT);
   sqlite3_bind_text (statement, 13, inf_job_get_notice (job), -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int (statement, 14, inf_job_has_lost_outputs (job));
   return inf_db_step (store->db, statement, NULL, error)
          && (!inf_job_is_finished (job) || inf_job_get_unkept (job)
              || forget_parts_of (store, job, error));
@@ -221,6 +222,7 @@ typedef struct
   char *unkept;    /* NULL for none */
   char *copied_to; /* NULL for nowhere */
   char *notice;    /* NULL for none */
+  gboolean has_lost_outputs;
 } Row;
 
 static void
@@ -254,7 +256,7 @@ decode_row (const Row *row, GError **error)
     {
       inf_job_set_cause (job, row->cause);
       inf_job_set_unkept (job, row->unkept);
-      inf_job_set_result (job, row->copied_to, row->notice);
+      inf_job_set_result (job, row->copied_to, row->has_lost_outputs, row->notice);
     }
   else
     g_prefix_error (error, "job %s: ", row->name);
@@ -314,6 +316,7 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
       row->unkept = g_strdup ((const char *)sqlite3_column_text (statement, 4));
       row->copied_to = g_strdup ((const char *)sqlite3_column_text (statement, 5));
       row->notice = g_strdup ((const char *)sqlite3_column_text (statement, 6));
+      row->has_lost_outputs = sqlite3_column_int (statement, 7) != 0;
       g_ptr_array_add (rows, row);
     }
   return NULL;

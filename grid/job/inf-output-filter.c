@@ -7,10 +7,15 @@ static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
 
 typedef gboolean (*NeedsNaming) (const char *component, guint depth);
 
+/* After "rm *", a file named "-rf" is an option. Simulations name files after negative numbers, as
+ * in "-1.5.dat" or "-1e-05", which no program accepts as options. */
 static gboolean
-is_hidden (const char *component, guint depth)
+is_risky (const char *component, guint depth)
 {
-  return component[0] == '.';
+  if (component[0] != '-')
+    return component[0] == '.';
+  return !g_regex_match_simple ("^-(\\d*[._,]|\\d+(e[-+]?\\d[\\w.]*)?$)", component, G_REGEX_RAW,
+                                0);
 }
 
 static gboolean
@@ -51,15 +56,16 @@ names_components (char **patterns, const char *path, NeedsNaming needs_naming)
 }
 
 /**
- * inf_output_filter_names_hidden:
+ * inf_output_filter_names_risky:
  *
- * Returns: whether each hidden component of @path is spelled with its leading dot by a pattern
- *   that matches @path; %TRUE if there is none. `.git` names `.git/config`, but `*` does not
+ * Returns: whether each component of @path that is hidden or looks like an option is spelled with
+ *   its first character by a pattern that matches @path; %TRUE if there is none. `.git` names
+ *   `.git/config`, but `*` does not
  */
 gboolean
-inf_output_filter_names_hidden (char **patterns, const char *path)
+inf_output_filter_names_risky (char **patterns, const char *path)
 {
-  return names_components (patterns, path, is_hidden);
+  return names_components (patterns, path, is_risky);
 }
 
 /**

@@ -8,7 +8,7 @@ G_BEGIN_DECLS
  * can list anything. All paths are relative to /job; inf_job_pattern_matches() describes patterns.
  */
 
-gboolean inf_output_filter_names_hidden (char **patterns, const char *path);
+gboolean inf_output_filter_names_risky (char **patterns, const char *path);
 gboolean inf_output_filter_names_exactly (char **patterns, const char *path);
 
 gboolean inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list);

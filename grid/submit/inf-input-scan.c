@@ -146,8 +146,8 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
     {
       g_autofree char *shown = g_filename_display_name (source);
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot send input '%s': its name is not printable, contains “\\” or starts "
-                   "with “-”, or it is nested too deeply; rename it, or add it to .infinityignore",
+                   "cannot send input '%s': its name is reserved or not printable UTF-8, "
+                   "or it is nested too deeply; rename it, or add it to .infinityignore",
                    shown);
       return FALSE;
     }

@@ -117,6 +117,55 @@ test_host_cannot_plant_a_hook (void)
 }
 
 static void
+test_unusual_names (void)
+{
+  grid_assert_prints (grid,
+                      "job 'cp ./-in ./-1.5.dat; cp ./-in ./-rf; cp ./-in a\\\\b'; echo 1 >-in\n"
+                      "infinity run -q -i ./-in --to new ./job; echo $?; LC_ALL=C ls new",
+                      "0\n-1.5.dat\n-rf\na\\b\n");
+  grid_assert_prints (grid,
+                      "mkdir old; infinity run -q --name dash -i ./-in --to old ./job; echo $?\n"
+                      "LC_ALL=C ls old; infinity results dash --to old -- -rf; cat old/-rf",
+                      "Warning: *not copied*: -rf. * -- FILE\n0\n-1.5.dat\na\\b\n*\n1\n");
+}
+
+static void
+test_lost_output_is_an_error (void)
+{
+  grid_assert_prints (grid,
+                      "job 'echo 1 | tee good >$(printf \"bad\\\\377\")'\n"
+                      "infinity run -q --name lost ./job; echo $?",
+                      "Error: 1 of the job's files could not be retrieved*\n125\n");
+  grid_assert_prints (grid, "infinity run -q -o good ./job; echo $?", "0\n");
+  grid_assert_prints (grid,
+                      "(infinity daemon stop && infinity daemon start) >/dev/null 2>&1\n"
+                      "infinity job wait -q lost; echo $?",
+                      "Error: *\n125\n");
+}
+
+static void
+test_notices_have_their_own_lines (void)
+{
+  grid_assert_prints (grid,
+                      "job 'echo new | tee sum >.hidden; mkfifo queue'; echo mine >sum\n"
+                      "infinity run -q --name noted --to . ./job 2>log; wc -l <log\n"
+                      "infinity job show noted | grep -cFxf log",
+                      "3\n3\n");
+}
+
+static void
+test_reason_is_printed_once (void)
+{
+  grid_assert_prints (
+      grid,
+      "job 'echo mesh: not found >&2; exit 3'\n"
+      "for n in 1 2; do infinity run --name why -n $n ./job >log 2>&1\n"
+      "echo $(grep -c 'status 3' log) $(grep -c '[ :]mesh: not found' log) $(grep -c ^mesh log)\n"
+      "done; infinity job show why-1 | grep -c 'mesh: not found'",
+      "1 0 1\n1 0 ?\n1\n");
+}
+
+static void
 add_tests (void)
 {
   grid = grid_start (3);
@@ -131,6 +180,10 @@ add_tests (void)
   g_test_add_func ("/outputs/unmatched-patterns", test_unmatched_patterns);
   g_test_add_func ("/outputs/unwanted-files", test_unwanted_files_are_not_downloaded);
   g_test_add_func ("/outputs/hook", test_host_cannot_plant_a_hook);
+  g_test_add_func ("/outputs/unusual-names", test_unusual_names);
+  g_test_add_func ("/outputs/notices", test_notices_have_their_own_lines);
+  g_test_add_func ("/outputs/reason-once", test_reason_is_printed_once);
+  g_test_add_func ("/outputs/lost-output", test_lost_output_is_an_error);
 }
 
 int

@@ -66,7 +66,7 @@ test_arrives_in_order (void)
 static void
 test_names_that_leave_the_folder_are_refused (void)
 {
-  static const char *const paths[] = { "../x", "/x", "a/../x", "a//x", ".", "-x", "a\nx", "" };
+  static const char *const paths[] = { "../x", "/x", "a/../x", "a//x", ".", "a\nx", "" };
 
   for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
     {
