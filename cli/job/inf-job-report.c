@@ -234,12 +234,14 @@ append_result (GString *text, GVariant *job)
     g_string_append_printf (text, "\n%s", notice);
 }
 
-/* Returns: (transfer full): @reason without its quote of a line that is in @printed */
+/* Returns: (transfer full): the reason of @job without its quote of a line that is in @printed */
 static char *
-remove_quote (const char *reason, const char *printed)
+remove_quote (GVariant *job, const char *printed)
 {
   static const char label[] = "; last words";
+  const char *reason = "";
 
+  g_variant_lookup (job, "reason", "&s", &reason);
   for (const char *colon = strstr (reason, ": "); colon; colon = strstr (colon + 1, ": "))
     {
       g_autofree char *line = g_strconcat ("\n", colon + 2, "\n", NULL);
@@ -267,7 +269,7 @@ inf_job_report_end (GVariant *job, const char *printed)
 {
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
-  g_autofree char *new_part = remove_quote (lookup_text (job, "reason"), printed);
+  g_autofree char *new_part = remove_quote (job, printed);
   /* one line each, whatever it holds: a reason must not look like lines of ours */
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
   g_autofree char *reason = inf_text_make_safe (new_part);
