@@ -39,7 +39,7 @@ def truncation(size):
     return struct.pack("I12xQ64x", 1 << 3, size)
 
 
-send(INIT, 0, struct.pack("II", 2, 0))
+send(INIT, 0, struct.pack("II", 1, 0))
 own = os.environ["OMPI_COMM_WORLD_RANK"].encode()
 file, handle = struct.unpack("Q120xQ8x", ask(CREATE, ROOT, creation(own))[1])
 
