@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #define REQUEST_TIMEOUT_MS 60000
+/* Stopping removes all files of all hosts. */
+#define STOP_TIMEOUT_MS 600000
 #define START_TIMEOUT_MS 120000
 #define LOG_EXCERPT_BYTES 8192
 
@@ -131,6 +133,7 @@ inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double valu
   gboolean done;
   int code;
   const char *message;
+  int timeout_ms = g_str_equal (verb, "stop") ? STOP_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
   int fd = inf_lab_message_connect (path, &local);
 
   if (fd < 0)
@@ -141,8 +144,7 @@ inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double valu
       return NULL;
     }
   if (inf_lab_message_send (fd, g_variant_new ("(suud)", verb, host, other, value), NULL, 0, error))
-    reply
-        = inf_lab_message_receive (fd, INF_LAB_KEEPER_REPLY_TYPE, REQUEST_TIMEOUT_MS, NULL, error);
+    reply = inf_lab_message_receive (fd, INF_LAB_KEEPER_REPLY_TYPE, timeout_ms, NULL, error);
   close (fd);
   if (!reply)
     return NULL;
