@@ -211,7 +211,9 @@ test_directories_without_bound (void)
 {
   g_autoptr (GridResult) run = RUN_BESIDE (payload, "nest", "3000");
 
-  g_assert_cmpint (run->status, ==, 0);
+  /* The deepest directories can't be part of the result. */
+  g_assert_cmpint (run->status, ==, JOB_FAILED);
+  g_assert_nonnull (strstr (run->err, "could not be retrieved"));
   g_assert_nonnull (strstr (run->out, "nested 3000"));
 }
 
