@@ -14,6 +14,8 @@ static const char settings[] = "PRAGMA synchronous = NORMAL;"
                                "PRAGMA cell_size_check = ON;";
 
 #define SCHEMA_VERSION 1
+/* A node that is exiting may hold its files a moment longer than its socket. */
+#define OPEN_TIMEOUT_MS 3000
 
 struct _InfDb
 {
@@ -395,6 +397,7 @@ connect_to_file (InfDb *db, InfDb *template, GError **error)
   if (sqlite3_open_v2 (db->path, &db->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_FULLMUTEX, INF_DB_VFS)
       != SQLITE_OK)
     return inf_db_fail (db, error);
+  sqlite3_busy_timeout (db->db, OPEN_TIMEOUT_MS);
   /* A file that fails the check is not changed. */
   sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, TRUE, NULL);
   if (!check_file (db, template, &local_error))

@@ -63,7 +63,34 @@ test_a_file_is_open_once (Fixture *fixture, gconstpointer unused)
   g_assert_cmpint (WEXITSTATUS (status), ==, INF_ERROR_DENIED);
 }
 
-/* Returns: the exit status of the process that test_a_file_is_open_once() starts */
+static gboolean
+is_sleeping_or_dead (GPid pid)
+{
+  g_autofree char *path = g_strdup_printf ("/proc/%d/stat", pid);
+  g_autofree char *stat = NULL;
+
+  g_assert_true (g_file_get_contents (path, &stat, NULL, NULL));
+  return strstr (stat, ") S ") || strstr (stat, ") Z ");
+}
+
+static void
+test_opening_waits_for_a_process_that_exits (Fixture *fixture, gconstpointer unused)
+{
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+  const char *argv[] = { "/proc/self/exe", "--open", fixture->path, NULL };
+  GPid pid;
+  int status;
+
+  g_assert_true (
+      g_spawn_async (NULL, (char **)argv, NULL, G_SPAWN_DO_NOT_REAP_CHILD, NULL, NULL, &pid, NULL));
+  while (!is_sleeping_or_dead (pid))
+    g_usleep (1000);
+  inf_db_close (db);
+  g_assert_cmpint (waitpid (pid, &status, 0), ==, pid);
+  g_assert_cmpint (status, ==, 0);
+}
+
+/* Returns: the exit status of the process that the two tests above start */
 static int
 try_to_open (const char *path)
 {
@@ -421,6 +448,7 @@ main (int argc, char **argv)
   fake_disk_install ();
   ADD ("/db/newer", test_a_newer_file_is_refused);
   ADD ("/db/open-once", test_a_file_is_open_once);
+  ADD ("/db/open-waits", test_opening_waits_for_a_process_that_exits);
   ADD ("/db/damaged", test_a_damaged_file_is_moved_aside);
   ADD ("/db/bounded-wal", test_a_busy_writers_wal_is_truncated);
   ADD ("/db/closing-on-full-disk", test_closing_on_a_full_disk);
