@@ -21,6 +21,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
+
 #define OWN_NICE 10
 #define RENEWAL_INTERVAL_MS 1000
 /* Starting again would not help; the units know it. */
@@ -192,6 +196,18 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
   return TRUE;
 }
 
+/* Worker threads may still be hashing a file or closing a link. exit() would run the cleanup
+ * handlers of OpenSSL and libssh, which free what those threads use. */
+static G_GNUC_NORETURN void
+exit_without_cleanup (int status)
+{
+#ifdef __SANITIZE_ADDRESS__
+  __lsan_do_leak_check ();
+#endif
+  fflush (NULL);
+  _exit (status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -233,7 +249,7 @@ main (int argc, char **argv)
   gboolean ok = run_node (path ? path : argv[0], &renews, &error);
   inf_db_wait_saved ();
   if (ok && !renews)
-    return EXIT_SUCCESS;
+    exit_without_cleanup (EXIT_SUCCESS);
   if (ok)
     {
       execv (path ? path : argv[0], arguments);
@@ -241,8 +257,7 @@ main (int argc, char **argv)
                    g_strerror (errno));
     }
   g_printerr ("infinityd: %s\n", error->message);
-  return g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
-                 || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
-             ? EXIT_HOPELESS
-             : EXIT_FAILURE;
+  gboolean is_hopeless = g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
+                         || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID);
+  exit_without_cleanup (is_hopeless ? EXIT_HOPELESS : EXIT_FAILURE);
 }
