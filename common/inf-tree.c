@@ -46,14 +46,15 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
   /* Another user's directory can't be changed, but may still be removable. */
   if (fchmodat (dir_fd, name, 0700, 0) != 0 && errno == ENOENT)
     return TRUE;
-  if (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0)
+  if (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
     return TRUE;
   if (depth >= MAX_DEPTH)
     return move_up (removal, dir_fd, name);
   int fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0)
-    return FALSE;
-  return remove_entries (removal, fd, depth + 1) && unlinkat (dir_fd, name, AT_REMOVEDIR) == 0;
+    return errno == ENOENT;
+  return remove_entries (removal, fd, depth + 1)
+         && (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT);
 }
 
 static gboolean
@@ -94,11 +95,11 @@ remove_tree (const char *path)
     {
       n_moved_before = removal.n_moved;
       int fd = openat (removal.top_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-      removed = fd >= 0 && remove_entries (&removal, fd, 0);
+      removed = fd >= 0 ? remove_entries (&removal, fd, 0) : errno == ENOENT;
     }
   while (removed && removal.n_moved != n_moved_before);
   close (removal.top_fd);
-  return removed && rmdir (path) == 0;
+  return removed && (rmdir (path) == 0 || errno == ENOENT);
 }
 
 /**

@@ -104,6 +104,34 @@ test_nothing_is_gone (Fixture *fixture, gconstpointer data)
 
 #define ADD(path, function) g_test_add ("/tree/" path, Fixture, NULL, set_up, function, tear_down)
 
+static gpointer
+remove_in_thread (gpointer path)
+{
+  g_autoptr (GError) error = NULL;
+
+  inf_tree_remove (path, &error);
+  g_assert_no_error (error);
+  return NULL;
+}
+
+static void
+test_two_threads_remove_at_once (void)
+{
+  for (guint i = 0; i < 200; i++)
+    {
+      g_autofree char *top = g_dir_make_tmp ("inf-tree-XXXXXX", NULL);
+      g_autofree char *inner = g_build_filename (top, "a", NULL);
+      g_autofree char *leaf = g_build_filename (inner, "b/c/d/e", NULL);
+
+      g_assert_cmpint (g_mkdir_with_parents (leaf, 0700), ==, 0);
+      GThread *threads[] = { g_thread_new ("top", remove_in_thread, top),
+                             g_thread_new ("inner", remove_in_thread, inner) };
+      g_thread_join (threads[0]);
+      g_thread_join (threads[1]);
+      g_assert_false (g_file_test (top, G_FILE_TEST_EXISTS));
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -113,5 +141,6 @@ main (int argc, char **argv)
   ADD ("no-depth-is-too-deep", test_no_depth_is_too_deep);
   ADD ("permissions-do-not-matter", test_permissions_do_not_matter);
   ADD ("nothing-is-gone", test_nothing_is_gone);
+  g_test_add_func ("/tree/two-threads-remove-at-once", test_two_threads_remove_at_once);
   return g_test_run ();
 }
