@@ -85,7 +85,7 @@ subdir('results')
 subdir('tasks')
 subdir('lab')
 subdir('daemon')
-subdir('client')
+subdir('libinfinity')
 subdir('cli')
 if has_apps
   subdir('widgets')
@@ -102,5 +102,4 @@ if get_option('tests')
     infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product)
 
   subdir('tests')
-  subdir('fuzz')
 endif

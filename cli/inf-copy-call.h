@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/inf-progress.h"
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 
 G_BEGIN_DECLS
 

@@ -47,7 +47,7 @@ cli_src = files(
   'inf-terminal.c',
   'inf-text.c',
   'inf-transfer-watch.c')
-# all but the lab is a client of infinityd and uses common/ and client/ alone
+# all but the lab is a client of infinityd and uses common/ and libinfinity/ alone
 cli_deps = [node_client_dep, json_dep, lab_dep, math_dep]
 
 cli_lib = static_library('inf-cli', cli_src,

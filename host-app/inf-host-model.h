@@ -1,7 +1,7 @@
 #pragma once
 
 #include "host-app/inf-host-words.h"
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 #include "widgets/chat/inf-conversation-list.h"
 
 #include <gio/gio.h>

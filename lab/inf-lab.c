@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
-#include "lab/keeper/inf-lab-keeper.h"
+#include "lab/supervisor/inf-lab-keeper.h"
 #include "lab/inf-lab-launch.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"

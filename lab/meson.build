@@ -22,13 +22,13 @@ lab_dep = declare_dependency(
 
 # The programs that a lab consists of. Tests find them by their place in the build tree.
 lab_keeper = executable('infinity-lab-keeper',
-  'keeper/infinity-lab-keeper.c',
-  'keeper/inf-lab-delay.c',
-  'keeper/inf-lab-keeper.c',
-  'keeper/inf-lab-lan.c',
-  'keeper/inf-lab-machine.c',
-  'keeper/inf-lab-cluster.c',
-  'keeper/inf-lab-namespace.c',
+  'supervisor/infinity-lab-keeper.c',
+  'supervisor/inf-lab-delay.c',
+  'supervisor/inf-lab-keeper.c',
+  'supervisor/inf-lab-lan.c',
+  'supervisor/inf-lab-machine.c',
+  'supervisor/inf-lab-cluster.c',
+  'supervisor/inf-lab-namespace.c',
   dependencies: lab_dep,
   install: true,
   install_dir: libexec_dir)

@@ -28,3 +28,4 @@ endif
 subdir('system')
 subdir('install')
 subdir('vm')
+subdir('fuzz')

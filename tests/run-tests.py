@@ -134,7 +134,7 @@ def main():
             run.run_group(group, groups[group], n_processes)
     if "vm" in groups:
         print("starting user-mode Linux, which takes some minutes", flush=True)
-        run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "vm", "here.sh")], multiplier="20")
+        run.run_group("vm", groups["vm"], 1, wrapper=[os.path.join(SOURCE_DIR, "lab", "vm", "here.sh")], multiplier="20")
     return 1 if run.print_summary(time.monotonic() - start) else 0
 
 

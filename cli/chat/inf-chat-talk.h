@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 
 G_BEGIN_DECLS
 

@@ -1,6 +1,6 @@
 #include "cli/chat/inf-chat-talk.h"
 #include "cli/chat/inf-chat-text.h"
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"

@@ -1,4 +1,4 @@
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 #include "cli/job/inf-run-input.h"
 
 #include <glib.h>

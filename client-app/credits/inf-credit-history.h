@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/credits/inf-entry-item.h"
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
 G_BEGIN_DECLS

@@ -4,7 +4,7 @@
 #include "client-app/files/inf-file-row.h"
 #include "client-app/files/inf-transfer-row.h"
 #include "widgets/inf-accessible.h"
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-keyed-list.h"
 
 #include <glib/gi18n.h>
 

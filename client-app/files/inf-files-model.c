@@ -1,6 +1,6 @@
 #include "client-app/files/inf-files-model.h"
 
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-keyed-list.h"
 
 /* Fewer letters are the beginning of too much. */
 #define MIN_LOOK_CHARS 2

@@ -2,7 +2,7 @@
 
 #include "client-app/files/inf-file-item.h"
 #include "client-app/files/inf-transfer-item.h"
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
 G_BEGIN_DECLS
 

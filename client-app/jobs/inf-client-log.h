@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 #include "widgets/log/inf-log-view.h"
 
 G_BEGIN_DECLS

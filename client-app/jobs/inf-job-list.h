@@ -1,8 +1,8 @@
 #pragma once
 
 #include "client-app/jobs/inf-job-item.h"
-#include "client/inf-service.h"
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-service.h"
+#include "libinfinity/inf-keyed-list.h"
 
 #include <gio/gio.h>
 

@@ -1,7 +1,7 @@
 #include "client-app/results/inf-result-list.h"
 
 #include "common/inf-error.h"
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-keyed-list.h"
 
 /**
  * InfResultList:

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/results/inf-result-item.h"
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
 G_BEGIN_DECLS

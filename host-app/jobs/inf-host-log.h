@@ -1,7 +1,7 @@
 #pragma once
 
 #include "host-app/jobs/inf-lease-item.h"
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
 

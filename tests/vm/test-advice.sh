@@ -3,7 +3,7 @@
 # ./dev, a lab and a node each name what helps there.
 set -euo pipefail
 refuse=$(readlink -f "$1") infinity=$(readlink -f "$2")
-probe=$(dirname "$(readlink -f "$0")")/../../vm/namespaces.sh
+probe=$(dirname "$(readlink -f "$0")")/../../lab/vm/namespaces.sh
 
 # with_file FILE COMMAND…: runs it where FILE, which holds "1", is the only hint of why namespaces are refused.
 with_file() {

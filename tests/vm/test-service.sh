@@ -12,7 +12,7 @@ if [ ! -d /run/vm ]; then
       exit 0
     }
   done
-  exec "$here/../../vm/machine.sh" "$here/test-service.sh" "$build"
+  exec "$here/../../lab/vm/machine.sh" "$here/test-service.sh" "$build"
 fi
 
 PATH=$build/cli:$build/daemon:$PATH

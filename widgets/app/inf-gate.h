@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
 

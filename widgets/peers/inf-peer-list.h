@@ -1,7 +1,7 @@
 #pragma once
 
-#include "client/inf-service.h"
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-service.h"
+#include "libinfinity/inf-keyed-list.h"
 #include "widgets/peers/inf-peer-item.h"
 
 #include <gio/gio.h>

@@ -1,6 +1,6 @@
-#include "client/inf-client.h"
+#include "libinfinity/inf-client.h"
 
-#include "client/inf-contract.h"
+#include "libinfinity/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"

@@ -1,11 +1,11 @@
-#include "lab/keeper/inf-lab-machine.h"
+#include "lab/supervisor/inf-lab-machine.h"
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
 #include "lab/host/inf-lab-init.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
-#include "lab/keeper/inf-lab-namespace.h"
+#include "lab/supervisor/inf-lab-namespace.h"
 #include "lab/inf-lab-programs.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "lab/keeper/inf-lab-namespace.h"
+#include "lab/supervisor/inf-lab-namespace.h"
 
 #include "common/inf-error.h"
 #include "common/inf-namespaces-remedy.h"

@@ -1,4 +1,4 @@
-#include "fuzz/fuzz-grid.h"
+#include "tests/fuzz/fuzz-grid.h"
 #include "grid/ledger/inf-account-head.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);

@@ -9,7 +9,7 @@ vm_prepare() {
   trap 'rm -rf "$work"' EXIT
   chmod 755 "$work"
   cp "$vm_dir"/inside/* "$work"
-  dirname "$vm_dir" >"$work/tree"
+  realpath "$vm_dir/../.." >"$work/tree"
   pwd >"$work/directory"
   [ $# -eq 0 ] || printf '%q ' "$@" >"$work/command"
   if [ -t 0 ] && [ -t 1 ]; then touch "$work/interactive"; fi

@@ -1,4 +1,4 @@
-#include "client/inf-contract.h"
+#include "libinfinity/inf-contract.h"
 
 #include "common/inf-error.h"
 #include "common/inf-paths.h"

@@ -1,10 +1,10 @@
-#include "lab/keeper/inf-lab-keeper.h"
+#include "lab/supervisor/inf-lab-keeper.h"
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
-#include "lab/keeper/inf-lab-cluster.h"
+#include "lab/supervisor/inf-lab-cluster.h"
 #include "lab/inf-lab-message.h"
-#include "lab/keeper/inf-lab-namespace.h"
+#include "lab/supervisor/inf-lab-namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -25,5 +25,5 @@ if [ ! -d "$tree" ]; then
     "${as_root[@]}" tee "$tree.new/etc/dpkg/dpkg.cfg.d/infinity" >/dev/null
   mv "$tree.new" "$tree"
 fi
-"${as_root[@]}" ./enter.sh "$tree" ../dev setup >&2
+"${as_root[@]}" ./enter.sh "$tree" ../../dev setup >&2
 printf '%s\n' "$tree"

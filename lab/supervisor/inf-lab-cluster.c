@@ -1,9 +1,9 @@
-#include "lab/keeper/inf-lab-cluster.h"
+#include "lab/supervisor/inf-lab-cluster.h"
 
 #include "common/inf-error.h"
-#include "lab/keeper/inf-lab-delay.h"
-#include "lab/keeper/inf-lab-lan.h"
-#include "lab/keeper/inf-lab-machine.h"
+#include "lab/supervisor/inf-lab-delay.h"
+#include "lab/supervisor/inf-lab-lan.h"
+#include "lab/supervisor/inf-lab-machine.h"
 #include "lab/inf-lab-names.h"
 #include "lab/inf-lab-process-private.h"
 #include "lab/inf-lab-rules.h"

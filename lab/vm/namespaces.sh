@@ -18,6 +18,6 @@ while IFS='"' read -r macro file _ forbids _ command _; do
     { [ -z "$forbids" ] || [ "$(cat "$file")" = "$forbids" ]; }; then
     commands+=${commands:+ && }$command
   fi
-done <../common/inf-namespaces-remedy.def
+done <../../common/inf-namespaces-remedy.def
 printf '%s\n' "$commands"
 exit 1

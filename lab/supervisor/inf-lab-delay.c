@@ -1,4 +1,4 @@
-#include "lab/keeper/inf-lab-delay.h"
+#include "lab/supervisor/inf-lab-delay.h"
 
 #include "common/inf-error.h"
 

@@ -1,4 +1,4 @@
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
 #include "common/inf-autostart.h"
 #include "tests/widgets/inf-desktop-node.h"

@@ -1,4 +1,4 @@
-#include "lab/keeper/inf-lab-lan.h"
+#include "lab/supervisor/inf-lab-lan.h"
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-names.h"

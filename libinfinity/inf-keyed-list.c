@@ -1,4 +1,4 @@
-#include "client/inf-keyed-list.h"
+#include "libinfinity/inf-keyed-list.h"
 
 typedef struct
 {

@@ -1,6 +1,6 @@
-#include "client/inf-service.h"
+#include "libinfinity/inf-service.h"
 
-#include "client/inf-contract.h"
+#include "libinfinity/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 

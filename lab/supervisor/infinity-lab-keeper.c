@@ -1,4 +1,4 @@
-#include "lab/keeper/inf-lab-keeper.h"
+#include "lab/supervisor/inf-lab-keeper.h"
 
 #include <stdio.h>
 #include <string.h>
