@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfForeignOption:
  * @names: its names without dashes, separated by spaces; %NULL ends an array
@@ -24,5 +22,3 @@ typedef struct
 
 char **inf_argv_normalize (char **argv, const GOptionEntry *entries,
                            const InfForeignOption *foreign, gboolean is_strict, GError **error);
-
-G_END_DECLS

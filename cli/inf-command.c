@@ -100,7 +100,6 @@ inf_command_find (char **words, guint *ret_n_words)
 
 /**
  * inf_command_is_group:
- * @word: a word
  *
  * Returns: whether some command's name has two words, of which @word is the first
  */
@@ -133,7 +132,6 @@ make_context (const InfCommand *command)
 
 /**
  * inf_command_get_help:
- * @command: a command
  *
  * Returns: (transfer full): what `infinity COMMAND --help` prints
  */
@@ -210,7 +208,6 @@ run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GErr
 
 /**
  * inf_command_run:
- * @command: a command
  * @argc: the length of @argv
  * @argv: (array zero-terminated=1): the command's last word and what was written after it
  *

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_ANY_NUMBER G_MAXUINT
 
 /**
@@ -92,5 +90,3 @@ int inf_command_run (const InfCommand *command, int argc, char **argv);
 char *inf_command_get_help (const InfCommand *command);
 
 int inf_cli_main (int argc, char **argv);
-
-G_END_DECLS

@@ -47,7 +47,6 @@ add_commands (GPtrArray *candidates, char **before, guint n_before, const char *
 
 /**
  * inf_completion_get_options:
- * @command: a command
  *
  * Returns: (transfer full): its options as they are written, with the long names only
  */

@@ -3,8 +3,6 @@
 #include "cli/inf-progress.h"
 #include "libinfinity/inf-client.h"
 
-G_BEGIN_DECLS
-
 /* What this program calls the copy that it has under way: it never has two. */
 #define INF_COPY_ID "copy"
 
@@ -12,5 +10,3 @@ void inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint
                                   guint64 total_bytes);
 GVariant *inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *arguments,
                          gboolean shows_progress, GError **error);
-
-G_END_DECLS

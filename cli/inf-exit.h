@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfExit:
  *
@@ -33,5 +31,3 @@ GQuark inf_exit_error_quark (void);
 InfExit inf_exit_from_error (const GError *error);
 InfExit inf_exit_beside_program (InfExit status);
 int inf_exit_from_job (GVariant *job);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGridPicture:
  *
@@ -19,5 +17,3 @@ char *inf_grid_picture_to_dot (const InfGridPicture *graph);
 char *inf_grid_picture_to_json (const InfGridPicture *graph);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGridPicture, inf_grid_picture_free)
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfListOptions:
  * @is_json: `--json`
@@ -45,5 +43,3 @@ gboolean inf_list_begin (const InfColumn *columns, int *ret_status, GError **err
 int inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
                     const char *empty_text, GError **error);
 int inf_list_print_record (const InfColumn *columns, GVariant *row);
-
-G_END_DECLS

@@ -49,7 +49,6 @@ explain_wait (gpointer timer)
 
 /**
  * inf_port_report_print:
- * @node: a node
  *
  * Has another member try the node's port. Says what is wrong with it, if anything, and how to mend
  * that.

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfProgress InfProgress;
 
 InfProgress *inf_progress_new (void);
@@ -17,5 +15,3 @@ char *inf_progress_render_bar (GVariant *job, gsize width);
 char *inf_progress_render_line (GVariant *job);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProgress, inf_progress_free)
-
-G_END_DECLS

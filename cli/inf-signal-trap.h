@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSignalTrap:
  *
@@ -18,5 +16,3 @@ InfSignalTrap *inf_signal_trap_new (gboolean traps_hang_up, InfSignalFunc func, 
 void inf_signal_trap_free (InfSignalTrap *trap);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSignalTrap, inf_signal_trap_free)
-
-G_END_DECLS

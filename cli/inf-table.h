@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCell:
  * @INF_CELL_TEXT: a string, or an array of strings; cut where the terminal is too narrow
@@ -54,5 +52,3 @@ char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *se
                         gsize width, GError **error);
 char *inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row);
 char *inf_table_render_record (const InfColumn *columns, GVariant *row);
-
-G_END_DECLS

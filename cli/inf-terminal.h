@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 gboolean inf_terminal_is_output (void);
 gboolean inf_terminal_is_messages (void);
 gsize inf_terminal_get_width (int fd);
@@ -12,5 +10,3 @@ gboolean inf_terminal_wants_color (void);
 gboolean inf_terminal_confirm (const char *question);
 void inf_terminal_print (const char *text);
 void inf_terminal_message (const char *format, ...) G_GNUC_PRINTF (1, 2);
-
-G_END_DECLS

@@ -182,7 +182,6 @@ filter_bytes (InfTextFilter *filter, const char *data, gsize size_bytes, GString
 
 /**
  * inf_text_filter_push:
- * @filter: a filter
  * @data: the next bytes of the stream
  * @size_bytes: how many
  * @out: where what can be shown of them is appended

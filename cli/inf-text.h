@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 char *inf_text_make_safe (const char *text);
 gsize inf_text_get_width (const char *text);
 const char *inf_text_get_end (const char *text, gsize width);
@@ -18,5 +16,3 @@ void inf_text_filter_push (InfTextFilter *filter, const void *data, gsize size_b
 void inf_text_filter_finish (InfTextFilter *filter, GString *out);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTextFilter, inf_text_filter_free)
-
-G_END_DECLS

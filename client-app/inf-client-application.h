@@ -3,8 +3,6 @@
 #include "client-app/inf-client-model.h"
 #include "widgets/app/inf-application.h"
 
-G_BEGIN_DECLS
-
 #define INF_CLIENT_APPLICATION_ID "org.infinitygrid.Client"
 #define INF_TYPE_CLIENT_APPLICATION (inf_client_application_get_type ())
 
@@ -12,5 +10,3 @@ G_DECLARE_FINAL_TYPE (InfClientApplication, inf_client_application, INF, CLIENT_
                       InfApplication)
 
 InfClientApplication *inf_client_application_new (void);
-
-G_END_DECLS

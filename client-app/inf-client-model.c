@@ -160,7 +160,6 @@ inf_client_model_can_submit (InfClientModel *self)
 
 /**
  * inf_client_model_say:
- * @self: the model
  * @message: a sentence: how something ended that was asked for
  *
  * Shows @message for a moment.
@@ -173,7 +172,6 @@ inf_client_model_say (InfClientModel *self, const char *message)
 
 /**
  * inf_client_model_report:
- * @self: the model
  * @error: how a call to infinityd failed; stripped of what is not for people
  *
  * Says what went wrong, unless it was cancelled.

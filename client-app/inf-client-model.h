@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CLIENT_MODEL (inf_client_model_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfClientModel, inf_client_model, INF, CLIENT_MODEL, GObject)
@@ -23,5 +21,3 @@ gboolean inf_client_model_can_submit (InfClientModel *self);
 
 void inf_client_model_say (InfClientModel *self, const char *message);
 void inf_client_model_report (InfClientModel *self, GError *error);
-
-G_END_DECLS

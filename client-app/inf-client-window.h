@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CLIENT_WINDOW (inf_client_window_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfClientWindow, inf_client_window, INF, CLIENT_WINDOW, AdwApplicationWindow)
@@ -24,5 +22,3 @@ void inf_client_window_take_spec (InfClientWindow *self, GVariant *spec);
 void inf_client_window_open_job_file (InfClientWindow *self, GFile *file);
 void inf_client_window_take_invite (InfClientWindow *self, const char *text);
 void inf_client_window_say (InfClientWindow *self, const char *message);
-
-G_END_DECLS

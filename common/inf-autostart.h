@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfAutostartConnect:
  *
@@ -16,5 +14,3 @@ typedef gpointer (*InfAutostartConnect) (gpointer user_data, GError **error);
 gboolean inf_autostart_is_wanted (void);
 void inf_autostart_set_wanted (const char *state_dir, gboolean is_wanted);
 gpointer inf_autostart (InfAutostartConnect connect, gpointer user_data, GError **error);
-
-G_END_DECLS

@@ -7,7 +7,6 @@ static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
 /**
  * inf_base32_encode:
  * @data: (array length=size_bytes): what to encode
- * @size_bytes: its length
  *
  * Returns: (transfer full): the text, eight characters for five bytes
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* The calendar clock can step in either direction, so it is only for timestamps and for deadlines
  * that are stored or sent. Measure durations with g_get_monotonic_time(), or with the boot time if
  * a suspend should count. */
@@ -12,5 +10,3 @@ gint64 inf_clock_get_boottime_us (void);
 gint64 inf_clock_get_suspended_us (void);
 gint64 inf_clock_get_boot_unix_us (void);
 gint64 inf_clock_take_step_us (gint64 *boot_unix_us);
-
-G_END_DECLS

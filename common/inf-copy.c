@@ -84,7 +84,6 @@ inf_copy_advance (InfCopy *copy, guint64 n_bytes, GError **error)
 
 /**
  * inf_copy_look:
- * @copy: a copy
  * @ret_done_bytes: (out): how much is copied
  * @ret_total_bytes: (out): of how much; 0 while that is unknown
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCopy:
  *
@@ -25,5 +23,3 @@ void inf_copy_look (InfCopy *copy, guint64 *ret_done_bytes, guint64 *ret_total_b
 void inf_copy_cancel (InfCopy *copy);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCopy, inf_copy_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "common/inf-db.h"
 
-G_BEGIN_DECLS
-
 /* Private to InfDb: the background syncing and checkpointing of one database. */
 typedef struct _InfDbSync InfDbSync;
 
@@ -15,5 +13,3 @@ int inf_db_sync_new (sqlite3 *writer, InfDbSync **ret_sync);
 void inf_db_sync_free (InfDbSync *sync);
 void inf_db_sync_set_full (InfDbSync *sync);
 gboolean inf_db_sync_has_failed (void);
-
-G_END_DECLS

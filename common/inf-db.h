@@ -3,8 +3,6 @@
 #include <glib.h>
 #include <sqlite3.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDb:
  *
@@ -67,5 +65,3 @@ GBytes *inf_db_get_bytes (InfDbStatement *statement, int column);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDb, inf_db_close)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDbStatement, inf_db_statement_done)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfError:
  * @INF_ERROR_FAILED: something went wrong that no other code describes
@@ -61,5 +59,3 @@ gboolean inf_error_is_refused (const GError *error);
 gboolean inf_error_is_unreachable (const GError *error);
 gboolean inf_error_is_cancelled (const GError *error);
 gboolean inf_error_is_malformed (const GError *error);
-
-G_END_DECLS

@@ -262,7 +262,6 @@ is_flat (const char *text, gsize size_bytes)
 /**
  * inf_json_parse_object:
  * @text: (array length=size_bytes): from anyone
- * @size_bytes: its length
  *
  * Returns: (transfer full) (nullable): the JSON object that it is
  */

@@ -2,13 +2,9 @@
 
 #include <json-glib/json-glib.h>
 
-G_BEGIN_DECLS
-
 char *inf_json_from_variant (GVariant *value);
 char *inf_json_line_from_variant (GVariant *value);
 GVariant *inf_json_add_value (GVariant *info, const char *data, gsize size_bytes);
 
 JsonObject *inf_json_parse_object (const char *text, gsize size_bytes);
 char *inf_json_dup_text (JsonNode *node, guint max_chars);
-
-G_END_DECLS

@@ -99,7 +99,6 @@ covers (const char *entry, const char *name)
 
 /**
  * inf_name_list_has:
- * @list: a list
  * @name: a host's name in small letters, or another list's entry
  *
  * Returns: whether it is in there
@@ -117,7 +116,6 @@ inf_name_list_has (const char *list, const char *name)
 
 /**
  * inf_name_list_has_all:
- * @list: a list
  *
  * Returns: whether it stands for the whole internet
  */

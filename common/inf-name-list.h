@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_NAME_LIST_MAX_BYTES 512
 #define INF_NAME_LIST_ALL "*"
 
@@ -13,5 +11,3 @@ gboolean inf_name_list_is_valid (const char *list);
 gboolean inf_name_list_has_all (const char *list);
 gboolean inf_name_list_has (const char *list, const char *name);
 char *inf_name_list_find_missing (const char *list, const char *wanted);
-
-G_END_DECLS

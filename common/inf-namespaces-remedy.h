@@ -2,8 +2,4 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 char *inf_namespaces_remedy (void);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PATHS_SYSTEM_STATE_DIR "/var/lib/infinity"
 
 char *inf_paths_state_dir (void);
@@ -11,5 +9,3 @@ gboolean inf_paths_is_systems_node (void);
 char *inf_paths_socket (const char *state_dir);
 char *inf_paths_helper (const char *program);
 char *inf_paths_data (const char *name);
-
-G_END_DECLS

@@ -52,7 +52,6 @@ inf_protocols_to_bytes (const InfProtocols *protocols, guint8 ret_bytes[INF_PROT
 /**
  * inf_protocols_from_bytes:
  * @bytes: (array length=size_bytes) (nullable): what a node says, from anyone
- * @size_bytes: its length
  * @ret_protocols: (out): what that means. A protocol that it does not name it speaks in the first
  *   version; what follows those that are known here is of a later release
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfProtocolKind:
  * @INF_PROTOCOL_LINKS: the frames of a link
@@ -41,5 +39,3 @@ int inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)
 void inf_protocols_to_bytes (const InfProtocols *protocols,
                              guint8 ret_bytes[INF_PROTOCOLS_SIZE_BYTES]);
 void inf_protocols_from_bytes (const guint8 *bytes, gsize size_bytes, InfProtocols *ret_protocols);
-
-G_END_DECLS

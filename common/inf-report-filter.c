@@ -16,7 +16,6 @@ count_rest_of_line (const guint8 *data, gsize size_bytes)
  * inf_report_filter_feed:
  * @self: where the last piece ended
  * @data: (array length=size_bytes): what the log has next
- * @size_bytes: its length
  * @out: what to append it to, without the lines that are reports
  */
 void

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* How a line begins by which a program reports to infinityd, docs/jobs.md. */
 #define INF_REPORT_PREFIX "@infinity "
 
@@ -24,5 +22,3 @@ typedef struct
 void inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_bytes,
                              GByteArray *out);
 void inf_report_filter_finish (InfReportFilter *self, GByteArray *out);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SHA256_SIZE_BYTES 32
 
 typedef struct _InfSha256 InfSha256;
@@ -23,5 +21,3 @@ char *inf_sha256_to_hex (const guint8 digest[INF_SHA256_SIZE_BYTES]);
 gboolean inf_sha256_from_hex (const char *text, guint8 ret_digest[INF_SHA256_SIZE_BYTES]);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSha256, inf_sha256_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfShellWord:
  * @text: without quotes; expansions such as $HOME are left as they are
@@ -28,5 +26,3 @@ typedef struct
 } InfShellFuncs;
 
 void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);
-
-G_END_DECLS

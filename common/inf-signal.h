@@ -2,9 +2,5 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 gboolean inf_signal_is_ignored (int number);
 guint inf_signal_add_unless_ignored (int number, GSourceFunc func, gpointer user_data);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "common/inf-copy.h"
 #include "common/inf-sha256.h"
 
-G_BEGIN_DECLS
-
 /* Files with holes: a gigabyte of them may take no room. */
 
 gboolean inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole);
@@ -17,5 +15,3 @@ gboolean inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *co
                           GError **error);
 gboolean inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
                                   InfSha256 *hash, guint64 *ret_size_bytes, GError **error);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfTaskSource:
  * @INF_TASK_SOURCE_MISSING: the task takes an input file, and the arguments give no source
@@ -25,5 +23,3 @@ typedef enum
 
 InfTaskSource inf_task_arguments_find_source (GVariant *task, char **args);
 char **inf_task_arguments_add_input (GVariant *task, char **args, const char *name);
-
-G_END_DECLS

@@ -135,7 +135,6 @@ inf_wire_reopen (GBytes *bytes, const GVariantType *type)
 /**
  * inf_wire_peek_kind:
  * @data: (array length=size_bytes): an envelope, from anyone
- * @size_bytes: its length
  * @ret_kind: (out): its kind, not yet verified in any way; left alone on failure
  *
  * Returns: whether @data starts like an envelope that this release can open
@@ -182,7 +181,6 @@ inf_wire_variant_from_bytes (GBytes *bytes)
 /**
  * inf_wire_variant_from_data:
  * @data: (array length=size_bytes) (nullable): the content
- * @size_bytes: its length
  *
  * Returns: (transfer floating): an "ay" of @data
  */

@@ -90,7 +90,6 @@ inf_absence_free (InfAbsence *absence)
 
 /**
  * inf_absence_get_until_unix_us:
- * @absence: an absence
  *
  * Returns: what the grid was told last; 0: this node is here
  */
@@ -102,7 +101,6 @@ inf_absence_get_until_unix_us (const InfAbsence *absence)
 
 /**
  * inf_absence_set:
- * @absence: an absence
  * @until_unix_us: when the owner will have this node back, seven days from now at most, as long as
  * a record can hold; 0 for at once
  * @error: #INF_ERROR_INVALID

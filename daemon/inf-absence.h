@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfAbsence:
  *
@@ -15,7 +13,6 @@ typedef struct _InfAbsence InfAbsence;
 /**
  * InfAbsenceFunc:
  * @until_unix_us: what the grid is to be told; 0: this node is here
- * @data: as given
  */
 typedef void (*InfAbsenceFunc) (gint64 until_unix_us, gpointer data);
 
@@ -26,5 +23,3 @@ gint64 inf_absence_get_until_unix_us (const InfAbsence *absence);
 gboolean inf_absence_set (InfAbsence *absence, gint64 until_unix_us, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfAbsence, inf_absence_free)
-
-G_END_DECLS

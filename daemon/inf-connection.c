@@ -84,7 +84,6 @@ inf_connection_failed (InfConnection *connection, const char *error)
 
 /**
  * inf_connection_update:
- * @connection: a connection
  * @facts: how things are; what the connection remembers is filled in: @has_failed, @up_for_us and
  *   @was_found
  * @now_us: the monotonic time

@@ -2,8 +2,6 @@
 
 #include "daemon/inf-identity.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfDisconnecting:
  * @INF_DISCONNECTING_NOT: it isn't
@@ -78,5 +76,3 @@ void inf_connection_update (InfConnection *connection, InfConnectionFacts *facts
 
 void inf_connection_judge (const InfConnectionFacts *facts, const char **ret_state,
                            const char **ret_reason);
-
-G_END_DECLS

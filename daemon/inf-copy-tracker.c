@@ -109,7 +109,6 @@ report_progress (gpointer user_data)
 
 /**
  * inf_copy_tracker_begin:
- * @copies: copies
  * @client: who wants it
  * @id: what it is called by @client, "" when nobody is to be told of it
  * @error: #INF_ERROR_EXISTS when @client has one of that name under way
@@ -165,7 +164,6 @@ inf_copy_tracker_end (InfCopyTracker *copies, InfCopy *copy)
 
 /**
  * inf_copy_tracker_cancel:
- * @copies: copies
  * @client: whose
  * @id: one of its copies
  * @error: #INF_ERROR_NOT_FOUND when there is none of that name, or none any more
@@ -184,7 +182,6 @@ inf_copy_tracker_cancel (InfCopyTracker *copies, gpointer client, const char *id
 
 /**
  * inf_copy_tracker_stop_async:
- * @copies: copies
  * @callback: when all of them are cancelled, and what they had written is gone
  * @user_data: for @callback
  */

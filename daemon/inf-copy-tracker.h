@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_COPY_TRACKER (inf_copy_tracker_get_type ())
 G_DECLARE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, INF, COPY_TRACKER, GObject)
 
@@ -31,5 +29,3 @@ void inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback ca
                                   gpointer user_data);
 gboolean inf_copy_tracker_stop_finish (InfCopyTracker *copies, GAsyncResult *result,
                                        GError **error);
-
-G_END_DECLS

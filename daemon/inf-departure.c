@@ -104,7 +104,6 @@ inf_departure_end (InfDeparture *departure, const char *problem)
 
 /**
  * inf_departure_stop:
- * @departure: a departure
  *
  * Ends what runs, instead of waiting for it.
  */
@@ -117,7 +116,6 @@ inf_departure_stop (InfDeparture *departure)
 
 /**
  * inf_departure_wait:
- * @departure: a departure
  * @task: (transfer full): answered with %TRUE when the node has left
  */
 void
@@ -148,7 +146,6 @@ inf_departure_get_stage (const InfDeparture *departure)
 
 /**
  * inf_departure_can_be_called_off:
- * @departure: a departure
  *
  * Returns: whether the node can still stay; inf_departure_end() and the session's draining are the
  *   caller's

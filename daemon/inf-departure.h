@@ -3,8 +3,6 @@
 #include "daemon/inf-connection.h"
 #include "daemon/session/inf-session.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfDeparture:
  *
@@ -35,5 +33,3 @@ void inf_departure_set_locks (InfDeparture *departure, gboolean locks);
 gboolean inf_departure_get_locks (const InfDeparture *departure);
 InfDisconnecting inf_departure_get_stage (const InfDeparture *departure);
 gboolean inf_departure_can_be_called_off (const InfDeparture *departure);
-
-G_END_DECLS

@@ -395,8 +395,6 @@ inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *pass
 
 /**
  * inf_identity_finish:
- * @identity: an identity
- * @result: what the callback of any of the above got
  * @error: #INF_ERROR_DENIED for a wrong passphrase, #INF_ERROR_REFUSED while another is looked at,
  *   or what else is wrong
  */
@@ -437,8 +435,6 @@ inf_identity_export_async (InfIdentity *identity, GVariant *files, const char *p
 
 /**
  * inf_identity_export_finish:
- * @identity: an identity
- * @result: what the callback got
  * @error: as inf_identity_finish()
  *
  * Returns: (transfer full) (nullable): the file's content

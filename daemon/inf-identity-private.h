@@ -4,8 +4,6 @@
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/identity/inf-lockout.h"
 
-G_BEGIN_DECLS
-
 struct _InfIdentity
 {
   GObject parent;
@@ -24,5 +22,3 @@ gboolean inf_identity_reclaim (InfIdentity *identity, GError **error);
 void inf_identity_open (InfIdentity *identity, InfKeypair *keypair);
 void inf_identity_emit_changed (InfIdentity *identity);
 void inf_identity_emit_opened (InfIdentity *identity);
-
-G_END_DECLS

@@ -140,7 +140,6 @@ inf_identity_is_sealed (InfIdentity *identity)
 
 /**
  * inf_identity_get_name:
- * @identity: an identity
  *
  * Returns: (transfer none): what its owner called it at its registration; "" otherwise
  */
@@ -152,7 +151,6 @@ inf_identity_get_name (InfIdentity *identity)
 
 /**
  * inf_identity_dup_peer_id_text:
- * @identity: an identity
  *
  * Returns: (transfer full): its peer id, also while it is locked; "" while there is none
  */
@@ -169,7 +167,6 @@ inf_identity_dup_peer_id_text (InfIdentity *identity)
 
 /**
  * inf_identity_get_keypair:
- * @identity: an identity
  *
  * Returns: (transfer none) (nullable): %NULL unless it is unlocked
  */
@@ -220,7 +217,6 @@ inf_identity_adopt (InfIdentity *self, InfIdentityFile *file, InfKeypair *keypai
 
 /**
  * inf_identity_ensure:
- * @identity: an identity
  * @error: as inf_identity_require_unlocked()
  *
  * Creates an identity without a passphrase if the node never had one. Only the user may replace a
@@ -247,7 +243,6 @@ inf_identity_ensure (InfIdentity *identity, GError **error)
 
 /**
  * inf_identity_require_unlocked:
- * @identity: an identity
  * @error: #INF_ERROR_NOT_FOUND where there is none, else #INF_ERROR_DENIED: with the way out
  */
 gboolean
@@ -270,7 +265,6 @@ inf_identity_require_unlocked (InfIdentity *identity, GError **error)
 
 /**
  * inf_identity_lock:
- * @identity: an identity
  *
  * Forgets its key. Nothing that was done with it goes on; whoever did that has ended it before.
  */

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfIdentityState:
  *
@@ -62,5 +60,3 @@ gboolean inf_identity_finish (InfIdentity *identity, GAsyncResult *result, GErro
 void inf_identity_export_async (InfIdentity *identity, GVariant *files, const char *passphrase,
                                 GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_identity_export_finish (InfIdentity *identity, GAsyncResult *result, GError **error);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "daemon/inf-node.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfInviteFile:
  *
@@ -16,5 +14,3 @@ InfInviteFile *inf_invite_file_new (InfNode *node);
 void inf_invite_file_free (InfInviteFile *file);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteFile, inf_invite_file_free)
-
-G_END_DECLS

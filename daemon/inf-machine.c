@@ -25,7 +25,6 @@ read_limit (const char *dir, const char *name, guint index)
 
 /**
  * inf_machine_confine:
- * @machine: a machine
  * @cgroup_dir: where control groups of either version are mounted
  *
  * Lowers cores and memory to the limits of the topmost group there. In a container that is the

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfMachine:
  * @cores: processors this process may run on
@@ -27,5 +25,3 @@ void inf_machine_clear (InfMachine *machine);
 
 guint inf_machine_load_milli (void);
 char **inf_machine_list_offers (const char *names);
-
-G_END_DECLS

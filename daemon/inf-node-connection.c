@@ -91,7 +91,6 @@ inf_node_get_state (InfNode *node)
 
 /**
  * inf_node_describe_state:
- * @node: a node
  *
  * Returns: (transfer floating): Node1.StateDetail, as the contract has it
  */
@@ -135,7 +134,6 @@ inf_node_clear_connection (InfNode *self)
 
 /**
  * inf_node_require_session:
- * @node: a node
  * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_DENIED when locked, #INF_ERROR_REFUSED when
  *   disconnected: with the way out
  *
@@ -322,7 +320,6 @@ inf_node_go_down_async (InfNode *self, const char *how, GAsyncReadyCallback call
 
 /**
  * inf_node_disconnect_async:
- * @node: a node
  * @how: "" when nothing runs, "finish", "stop"
  * @callback: when it is out of contact; with "finish" at once
  * @user_data: for @callback

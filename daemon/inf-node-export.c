@@ -98,8 +98,6 @@ inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
 
 /**
  * inf_node_export_finish:
- * @node: a node
- * @result: what the callback got
  * @error: #INF_ERROR_DENIED for a wrong passphrase, #INF_ERROR_REFUSED while something runs
  *
  * Returns: (transfer full) (nullable): the file's content

@@ -89,7 +89,6 @@ inf_node_found_grid (InfNode *node, const char *grid_name, const char *node_name
 
 /**
  * inf_node_ensure_grid:
- * @node: a node
  * @error: as inf_node_found_grid()
  *
  * Founds a grid of this machine alone where there is none, so that a job can run before anybody
@@ -107,7 +106,6 @@ inf_node_ensure_grid (InfNode *node, GError **error)
 
 /**
  * inf_node_leave_grid:
- * @node: a node
  * @error: #INF_ERROR_NOT_FOUND when it is in none; #INF_ERROR_REFUSED while jobs or leases are open
  */
 gboolean
@@ -211,7 +209,6 @@ inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error)
 
 /**
  * inf_node_find_peer:
- * @node: a node
  * @text: a name, or a prefix of an id
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID when it could be several
  *
@@ -264,7 +261,6 @@ on_order_answered (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_node_send_order_async:
- * @node: a node
  * @order: for the founder's node, which may be this one
  * @callback: when it was carried out, or not
  * @user_data: for @callback
@@ -301,8 +297,6 @@ inf_node_send_order_async (InfNode *node, const InfGridOrder *order, GAsyncReady
 
 /**
  * inf_node_send_order_finish:
- * @node: a node
- * @result: what the callback got
  * @error: as inf_node_require_session(), inf_links_call_finish() and inf_grid_order_carry_out()
  *
  * Returns: (transfer full) (nullable): as inf_grid_order_decode_reply()

@@ -9,8 +9,6 @@
 #include "daemon/session/inf-result-writer.h"
 #include "daemon/session/inf-session.h"
 
-G_BEGIN_DECLS
-
 struct _InfNode
 {
   GObject parent;
@@ -75,5 +73,3 @@ void inf_node_apply_limits (InfNode *node);
 
 /* inf-node-grid.c */
 gboolean inf_node_is_only_member (InfNode *self);
-
-G_END_DECLS

@@ -69,7 +69,6 @@ inf_node_init_sharing (InfNode *self)
 
 /**
  * inf_node_pause:
- * @node: a node
  * @until_unix_us: when it ends; %INF_OWNER_SNOOZED_UNTIL_RESUMED for not by itself; 0 ends one
  * @stops: whether jobs that run end
  * @error: #INF_ERROR_FAILED when it can't be saved
@@ -136,7 +135,6 @@ judge_sharing (InfNode *self, guint leases, const char **ret_reason)
 
 /**
  * inf_node_describe_sharing:
- * @node: a node
  *
  * Returns: (transfer floating): Host1.State, as the contract has it
  */
@@ -161,7 +159,6 @@ inf_node_describe_sharing (InfNode *node)
 
 /**
  * inf_node_describe_sensors:
- * @node: a node
  *
  * Returns: (transfer floating): what Host1.GetSensors answers
  */
@@ -183,7 +180,6 @@ inf_node_describe_sensors (InfNode *node)
 
 /**
  * inf_node_answer_request:
- * @node: a node
  * @id: of an open request
  * @answer: "accept", "decline", or "always": accept, and list the client
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE

@@ -276,7 +276,6 @@ on_absence (gint64 until_unix_us, gpointer data)
 
 /**
  * inf_node_set_away:
- * @node: a node
  * @until_unix_us: until when its owner has no use of it, 0 for no longer
  * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_INVALID
  */
@@ -485,7 +484,6 @@ inf_node_get_state_dir (InfNode *node)
 
 /**
  * inf_node_get_name:
- * @node: a node
  *
  * Returns: (transfer none): its name in its grid; "" while it is in none
  */
@@ -511,7 +509,6 @@ inf_node_get_port (InfNode *node)
 
 /**
  * inf_node_get_report:
- * @node: a node
  *
  * Returns: (transfer none) (nullable): what this machine can do; %NULL before the start
  */
@@ -535,7 +532,6 @@ inf_node_get_settings (InfNode *node)
 
 /**
  * inf_node_set_settings:
- * @node: a node
  * @settings: what the owner wants from now on
  * @error: #INF_ERROR_FAILED when they can't be saved
  */

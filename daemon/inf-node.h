@@ -19,8 +19,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_NODE (inf_node_get_type ())
 G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
 
@@ -113,5 +111,3 @@ GVariant *inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GErro
 void inf_node_check_port_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);
-
-G_END_DECLS

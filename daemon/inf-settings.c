@@ -134,7 +134,6 @@ inf_settings_allows (const InfSettings *settings, const InfPeerId *client)
 
 /**
  * inf_settings_allow:
- * @settings: settings
  * @client: a client to list
  * @error: #INF_ERROR_TOO_LARGE when the list is full
  */
@@ -493,7 +492,6 @@ make_key_file (const InfSettings *settings)
 
 /**
  * inf_settings_save:
- * @settings: the settings
  * @state_dir: the node's state directory
  * @error: #INF_ERROR_FAILED
  */

@@ -7,8 +7,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SETTINGS_MAX_OFFERS_BYTES 1024
 #define INF_SETTINGS_MAX_ALLOWED 256
 #define INF_SETTINGS_MAX_ADDRESS_BYTES 64
@@ -92,5 +90,3 @@ gboolean inf_clients_from_text (const char *text, InfAdmission *ret_clients);
 const char *inf_supernode_wish_to_text (InfSupernodeWish wish);
 gboolean inf_supernode_wish_from_text (const char *text, InfSupernodeWish *ret_wish);
 gboolean inf_settings_save (const InfSettings *settings, const char *state_dir, GError **error);
-
-G_END_DECLS

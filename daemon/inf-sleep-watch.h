@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSleepWatch:
  *
@@ -15,7 +13,6 @@ typedef struct _InfSleepWatch InfSleepWatch;
 /**
  * InfSleepWatchFunc:
  * @sleeps: whether the machine falls asleep right after this; else it has just woken
- * @data: as given
  */
 typedef void (*InfSleepWatchFunc) (gboolean sleeps, gpointer data);
 
@@ -24,5 +21,3 @@ InfSleepWatch *inf_sleep_watch_new (GDBusConnection *connection, InfSleepWatchFu
 void inf_sleep_watch_free (InfSleepWatch *watch);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSleepWatch, inf_sleep_watch_free)
-
-G_END_DECLS

@@ -89,7 +89,6 @@ on_bus (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_suspend_inhibitor_set:
- * @inhibitor: an inhibitor
  * @inhibits: whether the machine must not sleep from now on
  */
 void

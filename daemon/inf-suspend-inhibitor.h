@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSuspendInhibitor:
  *
@@ -14,5 +12,3 @@ typedef struct _InfSuspendInhibitor InfSuspendInhibitor;
 InfSuspendInhibitor *inf_suspend_inhibitor_new (void);
 void inf_suspend_inhibitor_free (InfSuspendInhibitor *inhibitor);
 void inf_suspend_inhibitor_set (InfSuspendInhibitor *inhibitor, gboolean inhibits);
-
-G_END_DECLS

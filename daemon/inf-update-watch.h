@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfUpdateWatch:
  *
@@ -18,5 +16,3 @@ InfUpdateWatch *inf_update_watch_new (const char *path, InfUpdateWatchFunc updat
 void inf_update_watch_free (InfUpdateWatch *watch);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfUpdateWatch, inf_update_watch_free)
-
-G_END_DECLS

@@ -9,8 +9,6 @@
 #include "grid/ledger/inf-ledger.h"
 #include "grid/net/inf-job-net.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfJobContext:
  * @state_dir: the node's state directory
@@ -47,5 +45,3 @@ InfJobContext *inf_job_context_ref (InfJobContext *context);
 void inf_job_context_unref (InfJobContext *context);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobContext, inf_job_context_unref)
-
-G_END_DECLS

@@ -34,7 +34,6 @@ inf_host_model_resume (InfHostModel *self)
 
 /**
  * inf_host_model_set_rule:
- * @self: the model
  * @key: a key of the policy
  * @value: its value, of the key's type; a floating one is taken
  */

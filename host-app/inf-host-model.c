@@ -74,7 +74,6 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_model_call:
- * @self: the model
  * @proxy: (nullable): an interface of infinityd, %NULL while it is away
  * @method: a method that answers nothing
  * @arguments: (nullable): a tuple, taken when floating
@@ -422,7 +421,6 @@ get_host_state (InfHostModel *self)
 
 /**
  * inf_host_model_describe:
- * @self: the model
  * @words: (out caller-allocates): the state in a sentence; clear it after use
  */
 void
@@ -481,7 +479,6 @@ inf_host_model_get_n_running (InfHostModel *self)
 
 /**
  * inf_host_model_watch:
- * @self: the model
  *
  * Until as many unwatches, the jobs that run are followed closely: somebody looks at them.
  */

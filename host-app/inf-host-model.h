@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_HOST_MODEL (inf_host_model_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfHostModel, inf_host_model, INF, HOST_MODEL, GObject)
@@ -39,5 +37,3 @@ void inf_host_model_set_rule (InfHostModel *self, const char *key, GVariant *val
 void inf_host_model_stop_lease (InfHostModel *self, const char *id);
 void inf_host_model_answer (InfHostModel *self, const char *request, const char *answer);
 void inf_host_model_sign_out (InfHostModel *self, const char *how);
-
-G_END_DECLS

@@ -121,7 +121,6 @@ inf_host_window_init (InfHostWindow *self)
 
 /**
  * inf_host_window_new:
- * @application: the application
  * @model: what it shows
  * @settings: the app's own
  *

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_HOST_WINDOW (inf_host_window_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfHostWindow, inf_host_window, INF, HOST_WINDOW, AdwApplicationWindow)
@@ -20,5 +18,3 @@ void inf_host_window_show_page (InfHostWindow *self, const char *name);
 void inf_host_window_show_room (InfHostWindow *self, const char *room);
 void inf_host_window_take_invite (InfHostWindow *self, const char *text);
 void inf_host_window_say (InfHostWindow *self, const char *message);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfHostSituation:
  * @node_state: Node1's State
@@ -57,5 +55,3 @@ void inf_host_words_clear (InfHostWords *words);
 char *inf_host_words_lease_state (const char *state);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfHostWords, inf_host_words_clear)
-
-G_END_DECLS

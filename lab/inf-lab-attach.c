@@ -181,11 +181,9 @@ attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachme
 
 /**
  * inf_lab_attach:
- * @lab: a lab
  * @host: a host's name
  * @argv: (array zero-terminated=1): the program and its arguments
  * @ret_status: (out): how it ended, for WIFEXITED() and its like
- * @error: return location
  *
  * Runs a command in the host with this process's stdin, stdout, stderr, working directory and
  * terminal, and hands on the signals that this process gets meanwhile.

@@ -206,7 +206,6 @@ claim_locked (const char *lab_dir, GError **error)
 /**
  * inf_lab_dirs_claim:
  * @lab_dir: a lab's directory
- * @error: return location
  *
  * Makes the directory this process's: what a dead lab left in it is removed.
  *
@@ -231,7 +230,6 @@ inf_lab_dirs_claim (const char *lab_dir, GError **error)
  * inf_lab_dirs_release:
  * @lab_dir: a lab's directory
  * @lock_fd: what inf_lab_dirs_claim() gave for it; it is closed
- * @error: return location
  *
  * Removes the directory, and the one for all labs when it was the last. The latter's name is not
  * asked for again: in a user namespace this user has another number. Should somebody have removed
@@ -307,7 +305,6 @@ compare_names (const void *a, const void *b)
 
 /**
  * inf_lab_dirs_list:
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the names of this user's living labs, sorted
  */
@@ -418,7 +415,6 @@ empty_dir (int dir_fd, GError **error)
 /**
  * inf_lab_dirs_remove_tree:
  * @path: a directory
- * @error: return location
  *
  * Follows no symbolic link.
  *
@@ -433,7 +429,6 @@ inf_lab_dirs_remove_tree (const char *path, GError **error)
 /**
  * inf_lab_dirs_empty:
  * @path: a directory
- * @error: return location
  *
  * Returns: whether it is there and empty now
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* In a host's directory: one line for each crash of its node. */
 #define INF_LAB_CRASHES_FILE "crashes"
 
@@ -17,5 +15,3 @@ char **inf_lab_dirs_list (GError **error);
 void inf_lab_dirs_sweep (void);
 gboolean inf_lab_dirs_remove_tree (const char *path, GError **error);
 gboolean inf_lab_dirs_empty (const char *path, GError **error);
-
-G_END_DECLS

@@ -34,7 +34,6 @@ host_path (InfLab *lab, const char *host, const char *below)
 
 /**
  * inf_lab_dup_host_address:
- * @lab: a lab
  * @host: a host's name
  *
  * Returns: (transfer full) (nullable): its IPv4 address, 10.99.0.1 for the first host
@@ -49,7 +48,6 @@ inf_lab_dup_host_address (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_home:
- * @lab: a lab
  * @host: a host's name
  *
  * Returns: (transfer full) (nullable): where the host's /home/owner is on this machine
@@ -62,7 +60,6 @@ inf_lab_dup_home (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_infinity_home:
- * @lab: a lab
  * @host: a host's name
  *
  * Returns: (transfer full) (nullable): where the host's `$INFINITY_HOME` is on this machine; a
@@ -76,7 +73,6 @@ inf_lab_dup_infinity_home (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_tmp:
- * @lab: a lab
  * @host: a host's name
  *
  * Returns: (transfer full) (nullable): where the host's /tmp is on this machine
@@ -103,8 +99,6 @@ inf_lab_host_status_free (InfLabHostStatus *status)
 
 /**
  * inf_lab_get_status:
- * @lab: a lab
- * @error: return location
  *
  * Returns: (transfer full) (element-type InfLabHostStatus) (nullable): every host's, in order
  */
@@ -148,9 +142,7 @@ inf_lab_ask_host (InfLab *lab, const char *verb, const char *host, const char *o
 
 /**
  * inf_lab_kill:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * What pulling a machine's plug does: everything in it is killed at once, nobody says goodbye, and
  * it is off the network. On return no process of it is left.
@@ -165,9 +157,7 @@ inf_lab_kill (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_boot:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * Starts a host that is down. Its home is as it was; its /tmp is empty; nothing runs. What was done
  * to its wire still holds.
@@ -182,10 +172,8 @@ inf_lab_boot (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_exec:
- * @lab: a lab
  * @host: a host's name
  * @command: what to run
- * @error: return location
  *
  * Starts a command in the host, in a session of its own.
  *
@@ -203,7 +191,6 @@ inf_lab_exec (InfLab *lab, const char *host, const InfLabCommand *command, GErro
 
 /**
  * inf_lab_run:
- * @lab: a lab
  * @host: a host's name
  * @argv: (array zero-terminated=1): the program and its arguments
  * @timeout_ms: how long it may take
@@ -211,7 +198,6 @@ inf_lab_exec (InfLab *lab, const char *host, const InfLabCommand *command, GErro
  * @ret_err: (out) (nullable): what it wrote to stderr
  * @ret_status: (out) (nullable): how it ended, for WIFEXITED() and its like; with %NULL anything
  * but exit status 0 is an error that quotes stderr
- * @error: return location
  *
  * Runs a command in the host to its end, with an empty stdin.
  *
@@ -246,9 +232,7 @@ list_processes (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_count_processes:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * Counts by PID namespace, so that nothing escapes by its name, its session or a namespace of its
  * own inside. Zombies, which have ended, don't count; nor does the host's first process.
@@ -273,9 +257,7 @@ inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_describe_processes:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the host's processes, one a line: number, state, name; for
  *   messages

@@ -52,7 +52,6 @@ spawn (char **argv, int socket_fd, gboolean keep, GPid *ret_pid, GError **error)
  * @name: the lab's name
  * @config: what it shall be
  * @ret_pid: (out): the keeper when it is a child to wait for, that is without `keep`
- * @error: return location
  *
  * Starts a lab's keeper.
  *

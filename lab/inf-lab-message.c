@@ -19,7 +19,6 @@
  * @message: what to send; a floating reference is consumed
  * @fds: (array length=n_fds) (nullable): descriptors to send along; they stay the caller's
  * @n_fds: at most %INF_LAB_MESSAGE_MAX_FDS
- * @error: return location
  *
  * Returns: whether it was sent; %INF_ERROR_TOO_LARGE over 192 KiB, %INF_ERROR_UNREACHABLE when the
  *   other end is gone
@@ -124,7 +123,6 @@ take_fds (struct msghdr *header, int ret_fds[INF_LAB_MESSAGE_MAX_FDS])
  * @type: the type that the message must have
  * @timeout_ms: how long to wait; below 0 for ever
  * @ret_fds: (out) (nullable): the descriptors that came with it, -1 where there is none
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the message; %NULL with %INF_ERROR_UNREACHABLE at the end of
  *   the stream, %INF_ERROR_TIMED_OUT, or %INF_ERROR_INVALID when it is not of that type
@@ -195,7 +193,6 @@ unix_socket (const char *path, struct sockaddr_un *ret_address, GError **error)
 /**
  * inf_lab_message_connect:
  * @path: a socket that inf_lab_message_listen() made
- * @error: return location
  *
  * Returns: a connected socket, or -1 with %INF_ERROR_UNREACHABLE
  */
@@ -218,7 +215,6 @@ inf_lab_message_connect (const char *path, GError **error)
 /**
  * inf_lab_message_listen:
  * @path: where; what is there already is replaced
- * @error: return location
  *
  * Returns: a listening, non-blocking socket, or -1
  */

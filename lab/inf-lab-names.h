@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 char *inf_lab_names_host (guint index);
 guint inf_lab_names_find (const char *name, guint n_hosts);
 char *inf_lab_names_address (guint index);
@@ -12,5 +10,3 @@ char *inf_lab_names_etc_hosts (guint n_hosts, const char *const *outside);
 gboolean inf_lab_names_is_outside (const char *text);
 gboolean inf_lab_names_is_beyond (const char *address);
 gboolean inf_lab_names_is_valid_lab (const char *name);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "lab/inf-lab.h"
 
-G_BEGIN_DECLS
-
 struct _InfLab
 {
   char *name;
@@ -18,5 +16,3 @@ GVariant *inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, d
                        GError **error);
 gboolean inf_lab_ask_host (InfLab *lab, const char *verb, const char *host, const char *other,
                            double value, GError **error);
-
-G_END_DECLS

@@ -75,7 +75,6 @@ await_start (InfLabProcess *process, const char *host_dir, const char *program, 
  * inf_lab_process_start:
  * @host_dir: the directory of the host, see inf-lab-dirs.c
  * @command: what to run
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the running command
  */
@@ -129,7 +128,6 @@ send_signal (InfLabProcess *process, int signal_number, gboolean group, GError *
  * inf_lab_process_signal:
  * @process: a command
  * @signal_number: SIGTERM, SIGSTOP (pauses it), SIGCONT (resumes it), …
- * @error: return location
  *
  * Returns: whether the signal was sent to that one process
  */
@@ -143,7 +141,6 @@ inf_lab_process_signal (InfLabProcess *process, int signal_number, GError **erro
  * inf_lab_process_signal_group:
  * @process: a command
  * @signal_number: the signal
- * @error: return location
  *
  * Returns: whether the signal was sent to the process and the children that stayed in its group, as
  *   a terminal's Ctrl+C does
@@ -159,7 +156,6 @@ inf_lab_process_signal_group (InfLabProcess *process, int signal_number, GError 
  * @process: a command
  * @timeout_ms: how long to wait; 0 only looks, below 0 waits for ever
  * @ret_status: (out) (nullable): how it ended, for WIFEXITED() and its like
- * @error: return location
  *
  * Returns: whether it has ended; %INF_ERROR_TIMED_OUT when it still runs, %INF_ERROR_UNREACHABLE
  *   when its host was killed
@@ -210,7 +206,6 @@ inf_lab_process_free (InfLabProcess *process)
  * @ret_out: (out) (nullable): what it wrote to stdout
  * @ret_err: (out) (nullable): what it wrote to stderr
  * @ret_status: (out) (nullable): how it ended
- * @error: return location
  *
  * Runs a command to its end. With no @ret_status an exit status other than 0 is an error, which
  * quotes the end of stderr.
@@ -258,7 +253,6 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
 /**
  * inf_lab_process_list:
  * @host_dir: the directory of the host
- * @error: return location
  *
  * Returns: (transfer full) (nullable): every process in the host's PID namespace and those below it
  *   except its first, as %INF_LAB_INIT_PROCESSES_TYPE

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLabProcess InfLabProcess;
 
 /**
@@ -36,5 +34,3 @@ gboolean inf_lab_process_wait (InfLabProcess *process, int timeout_ms, int *ret_
 void inf_lab_process_free (InfLabProcess *process);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLabProcess, inf_lab_process_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLabWire:
  * @loss_percent: share of the packets to and from this host that get lost, 0 to 100
@@ -18,5 +16,3 @@ typedef struct
 } InfLabWire;
 
 char *inf_lab_rules_text (guint index, const InfLabWire *wires, guint n_hosts);
-
-G_END_DECLS

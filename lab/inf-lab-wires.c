@@ -5,9 +5,7 @@
 
 /**
  * inf_lab_cut:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * Lets no frame pass between the host and the others, in either direction, and tells nobody: the
  * card's link stays up and connections go silent.
@@ -22,9 +20,7 @@ inf_lab_cut (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_heal:
- * @lab: a lab
  * @host: a host's name
- * @error: return location
  *
  * Undoes inf_lab_cut(), and inf_lab_block() of what others send to it.
  *
@@ -38,10 +34,8 @@ inf_lab_heal (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_block:
- * @lab: a lab
  * @from: a host's name
  * @to: another's
- * @error: return location
  *
  * Drops every IP packet that @from sends to @to, silently, on arrival; the other direction and
  * everybody else are not affected.
@@ -56,10 +50,8 @@ inf_lab_block (InfLab *lab, const char *from, const char *to, GError **error)
 
 /**
  * inf_lab_unblock:
- * @lab: a lab
  * @from: a host's name
  * @to: another's
- * @error: return location
  *
  * Returns: whether inf_lab_block() of the two was undone
  */
@@ -71,10 +63,8 @@ inf_lab_unblock (InfLab *lab, const char *from, const char *to, GError **error)
 
 /**
  * inf_lab_loss:
- * @lab: a lab
  * @host: a host's name
  * @percent: share of the IP packets to it and from it that get lost, 0 to 100, each way
- * @error: return location
  *
  * Returns: whether it was done
  */
@@ -86,10 +76,8 @@ inf_lab_loss (InfLab *lab, const char *host, double percent, GError **error)
 
 /**
  * inf_lab_rate:
- * @lab: a lab
  * @host: a host's name
  * @mbit: what passes in a second each way, in 10^6 bits, from 0.01; 0 for no limit
- * @error: return location
  *
  * Returns: whether it was done
  */
@@ -101,10 +89,8 @@ inf_lab_rate (InfLab *lab, const char *host, double mbit, GError **error)
 
 /**
  * inf_lab_delay:
- * @lab: a lab
  * @host: a host's name
  * @ms: how much longer each frame to it and from it takes, up to 10 s; 0 for none
- * @error: return location
  *
  * What is on its way when this is set gets lost.
  *

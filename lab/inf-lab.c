@@ -89,7 +89,6 @@ await_keeper (int fd, GError **error)
 /**
  * inf_lab_start:
  * @config: what it shall be
- * @error: return location
  *
  * Starts a lab; when it returns every host is up and can reach the others. What labs left behind
  * whose keeper was killed is removed first.
@@ -158,7 +157,6 @@ inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double valu
 /**
  * inf_lab_open:
  * @name: the name of a lab that runs
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the lab, which does not end when this is freed; %NULL with
  *   %INF_ERROR_NOT_FOUND
@@ -226,7 +224,6 @@ append_crashes (InfLab *lab, const char *host, GString *report)
 
 /**
  * inf_lab_stop:
- * @lab: a lab
  * @error: %INF_ERROR_FAILED, with an excerpt of the log, if a node died from a signal other than
  *   SIGKILL or logged a sanitizer report while the lab ran; the lab is stopped all the same
  *
@@ -277,7 +274,6 @@ inf_lab_free (InfLab *lab)
 
 /**
  * inf_lab_list:
- * @error: return location
  *
  * Returns: (transfer full) (nullable): the names of this user's labs that run, sorted
  */
@@ -289,7 +285,6 @@ inf_lab_list (GError **error)
 
 /**
  * inf_lab_get_name:
- * @lab: a lab
  *
  * Returns: (transfer none): its name
  */
@@ -301,7 +296,6 @@ inf_lab_get_name (InfLab *lab)
 
 /**
  * inf_lab_get_n_hosts:
- * @lab: a lab
  *
  * Returns: how many hosts it has, up or down
  */
@@ -325,7 +319,6 @@ inf_lab_get_keeper_pid (InfLab *lab)
 
 /**
  * inf_lab_get_host_name:
- * @lab: a lab
  * @index: a host's number, from 1
  *
  * Returns: (transfer none) (nullable): its name: oak, elm, ash, fir, yew, … (docs/lab.md)

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LAB_MAX_HOSTS 1000
 
 typedef struct _InfLab InfLab;
@@ -92,5 +90,3 @@ char *inf_lab_describe_processes (InfLab *lab, const char *host, GError **error)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLab, inf_lab_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLabHostStatus, inf_lab_host_status_free)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfClient InfClient;
 
 InfClient *inf_client_connect (GError **error);
@@ -29,5 +27,3 @@ GDBusConnection *inf_client_get_connection (InfClient *client);
 gboolean inf_client_wait_closed (InfClient *client, guint timeout_ms);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfClient, inf_client_free)
-
-G_END_DECLS

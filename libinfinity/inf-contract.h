@@ -2,8 +2,6 @@
 
 #include "inf-dbus.h"
 
-G_BEGIN_DECLS
-
 /* A process can hold the socket and never answer. */
 #define INF_CONTRACT_CONNECT_TIMEOUT_MS 5000
 
@@ -33,5 +31,3 @@ char *inf_contract_dup_socket_path (void);
 char *inf_contract_dup_address (void);
 GDBusProxy *inf_contract_new_proxy (GDBusConnection *connection, InfContractPart part,
                                     GDBusProxyFlags flags);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_KEYED_LIST (inf_keyed_list_get_type ())
 G_DECLARE_DERIVABLE_TYPE (InfKeyedList, inf_keyed_list, INF, KEYED_LIST, GObject)
 
@@ -38,5 +36,3 @@ gpointer inf_keyed_list_take (InfKeyedList *self, GVariant *told, InfListEnd end
 void inf_keyed_list_take_all (InfKeyedList *self, GVariant *all, InfListEnd end);
 void inf_keyed_list_replace (InfKeyedList *self, GVariant *all);
 void inf_keyed_list_remove (InfKeyedList *self, const char *key);
-
-G_END_DECLS

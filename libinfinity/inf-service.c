@@ -333,7 +333,6 @@ inf_service_get_state (InfService *self)
 
 /**
  * inf_service_get_problem:
- * @self: the service
  *
  * Returns: (nullable): while it is down, what is known of why, for people to read
  */
@@ -407,7 +406,6 @@ inf_service_get_chat (InfService *self)
 
 /**
  * inf_service_hold_samples:
- * @self: the service
  *
  * From now until as many releases, infinityd measures for this program: it sends "sample" and what
  * jobs use, also when it is started anew. Only who is looked at should hold them.
@@ -433,7 +431,6 @@ inf_service_release_samples (InfService *self)
 
 /**
  * inf_service_hold_peers:
- * @self: the service
  *
  * From now until as many releases, infinityd tells this program what changes about the peers, also
  * when it is started anew. A grid's changes are many, so only who is looked at should hold them.
@@ -513,7 +510,6 @@ inf_service_wake (InfService *self)
 
 /**
  * inf_service_close:
- * @self: the service
  *
  * Disconnects, and looks for infinityd no more.
  */

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfServiceState:
  * @INF_SERVICE_CONNECTING: nothing is known yet
@@ -48,5 +46,3 @@ void inf_service_open (InfService *self);
 void inf_service_start (InfService *self);
 void inf_service_wake (InfService *self);
 void inf_service_close (InfService *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfExportNote:
  * @INF_EXPORT_REPLACED: replaced an unchanged input, whose old version is now in the result
@@ -55,5 +53,3 @@ gboolean inf_export_report_is_complete (const InfExportReport *report);
 GVariant *inf_export_report_to_variant (const InfExportReport *report);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportReport, inf_export_report_free)
-
-G_END_DECLS

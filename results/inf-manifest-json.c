@@ -168,7 +168,6 @@ add_missing (JsonBuilder *json, const InfManifest *manifest)
 
 /**
  * inf_manifest_to_json:
- * @manifest: a manifest
  *
  * Returns: (transfer full): indented JSON, ending with a line break
  */

@@ -84,9 +84,7 @@ inf_manifest_free (InfManifest *manifest)
 
 /**
  * inf_manifest_add_host:
- * @manifest: a manifest
  * @peer_id: who it is
- * @name: its name
  *
  * Returns: (transfer none): the host, to be filled in further
  */
@@ -167,7 +165,6 @@ inf_manifest_find_input (const InfManifest *manifest, const char *path)
 
 /**
  * inf_manifest_find_output:
- * @manifest: a manifest
  * @path: relative to the result's folder
  *
  * Returns: (transfer none) (nullable): the output of that path
@@ -183,7 +180,6 @@ inf_manifest_find_output (const InfManifest *manifest, const char *path)
 
 /**
  * inf_manifest_has_below:
- * @manifest: a manifest
  * @path: relative to the result's folder
  *
  * Returns: whether an output lies in the directory @path, or below
@@ -201,11 +197,9 @@ inf_manifest_has_below (const InfManifest *manifest, const char *path)
 
 /**
  * inf_manifest_add_output:
- * @manifest: a manifest
  * @path: relative to the result's folder
  * @host: who made it
  * @sha256: what it must hash to
- * @size_bytes: its length
  *
  * Keeps the outputs sorted. An output of the same path is replaced.
  *
@@ -235,7 +229,6 @@ inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerI
 
 /**
  * inf_manifest_add_missing:
- * @manifest: a manifest
  * @path: relative to the job's folder
  * @host: who had it
  * @reason: why it did not come, for people

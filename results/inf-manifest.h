@@ -6,15 +6,12 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_MANIFEST_MAX_OUTPUTS INF_FILE_LIST_MAX_FILES
 #define INF_MANIFEST_MAX_MISSING INF_FILE_LIST_MAX_MISSING
 
 /**
  * InfManifestHost:
  * @peer_id: who it is
- * @name: its name
  * @slots: slots it gave
  * @spent_ucredits: what it was paid
  * @statement: (nullable): the signed list of outputs as the host sent it, kept as evidence
@@ -32,7 +29,6 @@ typedef struct
  * InfManifestInput:
  * @path: relative to the job's folder
  * @sha256: the content that was submitted
- * @size_bytes: its length
  *
  * A regular file that was in the job's folder before the first attempt started.
  */
@@ -49,7 +45,6 @@ typedef struct
  * @host: the peer that made it and stated hash and size
  * @kind: what it is
  * @sha256: what a file must hash to
- * @size_bytes: its length
  * @is_executable: whether a file is a program
  * @target: (nullable): where a link leads
  * @mtime_unix_ns: its modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
@@ -151,5 +146,3 @@ char *inf_manifest_to_json (const InfManifest *manifest);
 InfManifest *inf_manifest_from_json (const char *text, gssize size_bytes, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfManifest, inf_manifest_free)
-
-G_END_DECLS

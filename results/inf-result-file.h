@@ -5,8 +5,6 @@
 #include <glib.h>
 #include <sys/stat.h>
 
-G_BEGIN_DECLS
-
 /* Files below a result's folder, reached component by component without following a link. */
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
@@ -18,5 +16,3 @@ InfResultCheck inf_result_file_check_shape (const InfManifestOutput *output, int
 gboolean inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error);
 gboolean inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error);
 gboolean inf_result_file_remove_tree (int dir_fd, const char *name, GError **error);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "results/inf-export-report.h"
 #include "results/inf-manifest.h"
 
-G_BEGIN_DECLS
-
 /* A notice tells the submitter what is unexpected about a result. It has one message per line and
  * no final line break. Each function appends nothing if there is nothing to report. */
 
@@ -13,5 +11,3 @@ void inf_result_notice_add_missing (GString *notice, const InfManifest *manifest
                                     gboolean has_lost_data);
 void inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest);
 void inf_result_notice_add_export (GString *notice, const InfExportReport *report);
-
-G_END_DECLS

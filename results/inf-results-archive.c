@@ -363,7 +363,6 @@ write_file (Archiving *archiving, GBytes *json, guint kind, const char *file, GE
 
 /**
  * inf_results_archive:
- * @results: results
  * @name: a job's name
  * @file: an absolute path, which ends in .zip, .tar.gz or .tar.zst; what is there is replaced
  * @copy: (nullable): told how far it is

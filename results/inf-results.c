@@ -81,7 +81,6 @@ inf_results_unref (InfResults *results)
 
 /**
  * inf_results_get_path:
- * @results: results
  * @name: a job's name
  *
  * Returns: (transfer full): the path of its folder, whether it exists or not
@@ -115,7 +114,6 @@ inf_results_open_folder (InfResults *results, const char *name, GError **error)
 
 /**
  * inf_results_prepare:
- * @results: results
  * @name: a job's name
  * @error: #INF_ERROR_INVALID; #INF_ERROR_EXISTS when the result is complete; #INF_ERROR_FAILED
  *
@@ -165,7 +163,6 @@ has_already (const InfManifest *manifest, const InfListedFile *file)
 
 /**
  * inf_results_add:
- * @results: results
  * @name: a job's name, prepared
  * @manifest: what has been added so far; the output is added to it
  * @host: whose file it is; one of @manifest's. Hosts are added in their order, rank 0's first
@@ -258,7 +255,6 @@ write_file (const char *folder, const char *name, const char *text, GError **err
 
 /**
  * inf_results_finish:
- * @results: results
  * @name: a job's name, prepared
  * @manifest: all about it
  * @error: #INF_ERROR_FAILED
@@ -290,7 +286,6 @@ inf_results_finish (InfResults *results, const char *name, const InfManifest *ma
 
 /**
  * inf_results_add_log:
- * @results: results
  * @name: a job's name, prepared
  * @path: what the job's program printed; nothing is added when there is no such file
  * @error: #INF_ERROR_FAILED
@@ -379,7 +374,6 @@ inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
 
 /**
  * inf_results_load:
- * @results: results
  * @name: a job's name
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_CORRUPT when the manifest was changed
  *
@@ -419,7 +413,6 @@ check_output (int dir_fd, const InfManifestOutput *output)
 
 /**
  * inf_results_verify:
- * @results: results
  * @name: a job's name
  * @error: as inf_results_load()
  *
@@ -470,7 +463,6 @@ compare_newest_first (gconstpointer a, gconstpointer b)
 
 /**
  * inf_results_list:
- * @results: results
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the names of those that are complete, the newest first
@@ -512,7 +504,6 @@ inf_results_list (InfResults *results, GError **error)
 
 /**
  * inf_results_open_output:
- * @results: results
  * @name: a job's name
  * @path: one of its outputs, as the manifest calls it
  * @ret_size_bytes: (out): its length now
@@ -549,7 +540,6 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
 
 /**
  * inf_results_remove:
- * @results: results
  * @name: a job's name
  * @error: #INF_ERROR_INVALID, #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
  *

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* The names in a result's folder that are Infinity's own; an output of that name goes below
  * from-HOSTNAME/. */
 #define INF_RESULTS_MANIFEST "manifest.json"
@@ -75,5 +73,3 @@ const char *inf_result_check_to_text (InfResultCheck check);
 void inf_result_file_free (InfResultFile *file);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)
-
-G_END_DECLS

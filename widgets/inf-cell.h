@@ -2,8 +2,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCellText:
  * @item: what a list holds; it emits "changed"
@@ -23,5 +21,3 @@ GtkColumnViewColumn *inf_cell_add_column (GtkColumnView *view, const char *title
                                           GCompareDataFunc compare);
 GtkColumnViewColumn *inf_cell_add_number (GtkColumnView *view, const char *title, InfCellText text,
                                           GCompareDataFunc compare);
-
-G_END_DECLS

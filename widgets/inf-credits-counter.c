@@ -25,7 +25,6 @@ inf_credits_counter_update (InfCreditsCounter *counter, gint64 ucredits, double 
 
 /**
  * inf_credits_counter_get:
- * @counter: a counter
  * @now_us: monotonic time, not before the last update
  *
  * Returns: what to show, in micro-credits
@@ -44,7 +43,6 @@ inf_credits_counter_get (const InfCreditsCounter *counter, gint64 now_us)
 
 /**
  * inf_credits_counter_get_wait_ms:
- * @counter: a counter
  * @now_us: monotonic time, not before the last update
  *
  * Returns: after how long it is worth looking again, given that people see hundredths of a credit,

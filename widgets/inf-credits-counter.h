@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCreditsCounter:
  * @from_ucredits: what is shown at @from_us
@@ -29,5 +27,3 @@ void inf_credits_counter_update (InfCreditsCounter *counter, gint64 ucredits, do
                                  gint64 now_us);
 gint64 inf_credits_counter_get (const InfCreditsCounter *counter, gint64 now_us);
 guint inf_credits_counter_get_wait_ms (const InfCreditsCounter *counter, gint64 now_us);
-
-G_END_DECLS

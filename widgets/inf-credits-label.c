@@ -139,7 +139,6 @@ inf_credits_label_get_text (InfCreditsLabel *self)
 
 /**
  * inf_credits_label_set_amount:
- * @self: a label
  * @ucredits: the amount now
  * @rate: by how many micro-credits it changes a second until the next update; 0 when it stands
  */

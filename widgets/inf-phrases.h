@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_UCREDITS_PER_CREDIT 1000000
 
 char *inf_phrase_credits (gint64 ucredits);
@@ -17,5 +15,3 @@ char *inf_phrase_ago (gint64 ago_ms);
 char *inf_phrase_until (gint64 until_unix_us, gint64 now_unix_us);
 char *inf_phrase_short_id (const char *peer_id);
 char *inf_phrase_minutes (guint minutes_of_day);
-
-G_END_DECLS

@@ -127,7 +127,6 @@ inf_chat_screen_free (InfChatScreen *screen)
 
 /**
  * inf_chat_screen_print:
- * @screen: a screen
  * @text: lines that a terminal only prints, the last one not ended
  */
 void
@@ -139,7 +138,6 @@ inf_chat_screen_print (InfChatScreen *screen, const char *text)
 
 /**
  * inf_chat_screen_set_status:
- * @screen: a screen
  * @status: what stands before the line that is written
  */
 void

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatScreen:
  *
@@ -26,5 +24,3 @@ void inf_chat_screen_print (InfChatScreen *screen, const char *text);
 void inf_chat_screen_set_status (InfChatScreen *screen, const char *status);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatScreen, inf_chat_screen_free)
-
-G_END_DECLS

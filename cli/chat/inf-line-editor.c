@@ -251,7 +251,6 @@ ends_character (const GString *sequence)
 
 /**
  * inf_line_editor_feed:
- * @editor: an editor
  * @byte: the next one from the terminal
  *
  * Returns: what came of it
@@ -287,7 +286,6 @@ inf_line_editor_pause (InfLineEditor *editor)
 
 /**
  * inf_line_editor_take:
- * @editor: an editor
  *
  * Returns: (transfer full) (nullable): the line that was entered
  */
@@ -316,7 +314,6 @@ make_visible (const char *text, gsize size)
 
 /**
  * inf_line_editor_render:
- * @editor: an editor
  * @width: columns there are, at least 2
  * @ret_cursor: (out): the column of the cursor, from 0
  *

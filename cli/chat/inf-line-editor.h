@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLineEditor:
  *
@@ -37,5 +35,3 @@ const char *inf_line_editor_get_text (InfLineEditor *editor);
 char *inf_line_editor_render (InfLineEditor *editor, gsize width, gsize *ret_cursor);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLineEditor, inf_line_editor_free)
-
-G_END_DECLS

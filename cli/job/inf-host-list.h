@@ -2,9 +2,5 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 char **inf_host_list_read_file (const char *path, GError **error);
 char **inf_host_list_resolve (char **entries, guint n_nodes, guint n_ranks, GError **error);
-
-G_END_DECLS

@@ -291,7 +291,6 @@ inf_job_report_end (GVariant *job, const char *printed)
 
 /**
  * inf_job_report_steps:
- * @job: a job
  *
  * Returns: (transfer full): its steps as rows for %inf_job_step_columns, `aa{sv}`
  */
@@ -320,7 +319,6 @@ inf_job_report_steps (GVariant *job)
 
 /**
  * inf_job_report_costs:
- * @job: a job
  *
  * Returns: (transfer full): what each host was paid as rows for %inf_job_cost_columns, `aa{sv}`
  */

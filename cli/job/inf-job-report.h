@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 extern const InfColumn inf_job_columns[];
 extern const InfColumn inf_job_record_columns[];
 
@@ -18,5 +16,3 @@ GVariant *inf_job_report_costs (GVariant *job);
 extern const InfColumn inf_job_step_columns[];
 extern const InfColumn inf_job_cost_columns[];
 void inf_job_report_skipped (GVariant *reply);
-
-G_END_DECLS

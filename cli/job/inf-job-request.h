@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfJobOptions:
  * @ranks: (nullable): `--ranks`, as written
@@ -68,5 +66,3 @@ typedef struct
 gboolean inf_job_request_asks_for_help (GVariant *task, char **arguments);
 GVariant *inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
                                  GError **error);
-
-G_END_DECLS

@@ -504,7 +504,6 @@ inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GE
 
 /**
  * inf_job_watch_attach:
- * @watch: a watch
  * @job: a job's name or the beginning of its id
  * @error: %INF_ERROR_NOT_FOUND
  *
@@ -570,7 +569,6 @@ inf_job_watch_get_errors (InfJobWatch *watch)
 
 /**
  * inf_job_watch_get_signal:
- * @watch: a watch
  *
  * Returns: the first signal that came, 0 for none
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfJobWatchFlags:
  * @INF_JOB_WATCH_LOG: copy the job's log
@@ -38,5 +36,3 @@ const char *inf_job_watch_get_errors (InfJobWatch *watch);
 int inf_job_watch_get_signal (InfJobWatch *watch);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobWatch, inf_job_watch_free)
-
-G_END_DECLS

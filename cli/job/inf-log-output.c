@@ -98,7 +98,6 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
 
 /**
  * inf_log_output_write:
- * @output: an output
  * @bytes: the next part of the log
  * @error: %G_FILE_ERROR_PIPE when the reader has gone, else %INF_ERROR_FAILED
  *
@@ -127,7 +126,6 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
 
 /**
  * inf_log_output_finish:
- * @output: an output
  * @error: %INF_ERROR_FAILED
  *
  * To be called after the log's last byte. On a terminal it ends the line.
@@ -156,7 +154,6 @@ inf_log_output_finish (InfLogOutput *output, GError **error)
 
 /**
  * inf_log_output_is_at_line_start:
- * @output: an output
  *
  * Returns: whether the last line written is ended
  */

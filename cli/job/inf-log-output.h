@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLogOutput InfLogOutput;
 
 InfLogOutput *inf_log_output_new (int fd);
@@ -15,5 +13,3 @@ gboolean inf_log_output_finish (InfLogOutput *output, GError **error);
 gboolean inf_log_output_is_at_line_start (InfLogOutput *output);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLogOutput, inf_log_output_free)
-
-G_END_DECLS

@@ -132,7 +132,6 @@ inf_run_input_free (InfRunInput *input)
 
 /**
  * inf_run_input_get_fd:
- * @input: an input
  *
  * Returns: what the program is to read
  */
@@ -144,7 +143,6 @@ inf_run_input_get_fd (const InfRunInput *input)
 
 /**
  * inf_run_input_is_typed:
- * @input: an input
  *
  * Returns: whether it is what somebody may type, and not what the program was given
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfRunInput:
  *
@@ -36,5 +34,3 @@ int inf_run_input_get_fd (const InfRunInput *input);
 gboolean inf_run_input_is_typed (const InfRunInput *input);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRunInput, inf_run_input_free)
-
-G_END_DECLS

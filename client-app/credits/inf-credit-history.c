@@ -439,7 +439,6 @@ inf_credit_history_get_span_us (InfCreditHistory *self)
 
 /**
  * inf_credit_history_get_left:
- * @self: an account
  * @now_us: monotonic time
  *
  * Returns: what its owner has: the balance and what is set aside, without what running jobs have

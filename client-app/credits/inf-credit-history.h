@@ -4,8 +4,6 @@
 #include "libinfinity/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CREDIT_HISTORY (inf_credit_history_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfCreditHistory, inf_credit_history, INF, CREDIT_HISTORY, GObject)
@@ -23,5 +21,3 @@ double inf_credit_history_get_rate (InfCreditHistory *self, gint64 now_us);
 
 void inf_credit_history_reload (InfCreditHistory *self);
 void inf_credit_history_load_more (InfCreditHistory *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEntryFacts:
  * @number: of the entry, from 1 without a gap
@@ -38,5 +36,3 @@ const InfEntryFacts *inf_entry_item_get_facts (InfEntryItem *self);
 gboolean inf_entry_item_matches (InfEntryItem *self, const char *folded);
 
 void inf_entry_item_set_job_name (InfEntryItem *self, const char *name);
-
-G_END_DECLS

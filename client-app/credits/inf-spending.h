@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSpending:
  *
@@ -25,5 +23,3 @@ void inf_spending_add_settled (InfSpending *spending, const char *id, gint64 pai
 void inf_spending_end_settled (InfSpending *spending);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSpending, inf_spending_free)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 #include "client-app/files/inf-copying.h"
 #include "client-app/files/inf-file-item.h"
 
-G_BEGIN_DECLS
-
 InfDBusFiles1 *inf_client_files_get_proxy (InfClientFiles *self);
 InfFileItem *inf_client_files_find (InfClientFiles *self, const char *sha256);
 void inf_client_files_say (InfClientFiles *self, const char *message);
@@ -18,5 +16,3 @@ void inf_client_files_add_toast (InfClientFiles *self, AdwToast *toast);
 
 void inf_client_files_add_actions (InfClientFiles *self);
 void inf_client_files_add (InfClientFiles *self, const char *path);
-
-G_END_DECLS

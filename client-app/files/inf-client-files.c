@@ -312,7 +312,6 @@ on_copy_changed (InfCopying *copying, gpointer user_data)
 
 /**
  * inf_client_files_begin_copy:
- * @self: the files
  * @state: adding or saving
  * @name: of the file
  *

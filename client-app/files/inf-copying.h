@@ -2,8 +2,6 @@
 
 #include "libinfinity/inf-service.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_COPYING (inf_copying_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfCopying, inf_copying, INF, COPYING, GObject)
@@ -27,5 +25,3 @@ gint64 inf_copying_get_began_unix (InfCopying *self);
 void inf_copying_begin (InfCopying *self, gpointer proxy, const char *method, GVariant *arguments,
                         InfCopyingDone done, gpointer user_data);
 void inf_copying_cancel (InfCopying *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfFileFacts:
  * @sha256: in hexadecimal
@@ -39,5 +37,3 @@ gboolean inf_file_item_matches (InfFileItem *self, const char *folded);
 
 void inf_file_item_update (InfFileItem *self, GVariant *file);
 void inf_file_item_add_source (InfFileItem *self);
-
-G_END_DECLS

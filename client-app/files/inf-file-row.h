@@ -4,8 +4,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_FILE_ROW (inf_file_row_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfFileRow, inf_file_row, INF, FILE_ROW, GtkBox)
@@ -13,5 +11,3 @@ G_DECLARE_FINAL_TYPE (InfFileRow, inf_file_row, INF, FILE_ROW, GtkBox)
 GtkWidget *inf_file_row_new (void);
 
 void inf_file_row_set_item (InfFileRow *self, InfFileItem *item);
-
-G_END_DECLS

@@ -175,7 +175,6 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_files_model_look:
- * @self: the files
  * @text: the beginning of a name or hash; what others have of it will be found. "" for nothing
  */
 void

@@ -4,8 +4,6 @@
 #include "client-app/files/inf-transfer-item.h"
 #include "libinfinity/inf-service.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_FILES_MODEL (inf_files_model_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfFilesModel, inf_files_model, INF, FILES_MODEL, GObject)
@@ -24,5 +22,3 @@ GListModel *inf_files_model_get_found (InfFilesModel *self);
 void inf_files_model_take_transfer (InfFilesModel *self, GVariant *transfer);
 void inf_files_model_drop_transfer (InfFilesModel *self, const char *id);
 void inf_files_model_reload (InfFilesModel *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfTransferFacts:
  * @state: offered, looking, fetching, done, failed, cancelled; or, of a copy on this computer,
@@ -43,5 +41,3 @@ InfTransferItem *inf_transfer_item_new (GVariant *transfer);
 const InfTransferFacts *inf_transfer_item_get_facts (InfTransferItem *self);
 
 void inf_transfer_item_update (InfTransferItem *self, GVariant *transfer);
-
-G_END_DECLS

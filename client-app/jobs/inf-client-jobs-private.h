@@ -5,8 +5,6 @@
 #include "client-app/jobs/inf-job-columns.h"
 #include "client-app/jobs/inf-job-list.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfClientJobs:
  *
@@ -44,5 +42,3 @@ InfJobItem *inf_client_jobs_get_selected (InfClientJobs *self);
 void inf_client_jobs_install_actions (GtkWidgetClass *widget_class);
 void inf_client_jobs_init_actions (InfClientJobs *self);
 void inf_client_jobs_update_actions (InfClientJobs *self);
-
-G_END_DECLS

@@ -374,7 +374,6 @@ inf_client_jobs_get_selected (InfClientJobs *self)
 
 /**
  * inf_client_jobs_show_job:
- * @self: the page
  * @id: a job's whole id
  *
  * Opens the job's own page.

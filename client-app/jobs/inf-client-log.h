@@ -3,12 +3,8 @@
 #include "libinfinity/inf-service.h"
 #include "widgets/log/inf-log-view.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfClientLog InfClientLog;
 
 InfClientLog *inf_client_log_new (InfService *service, const char *job, guint64 size_bytes,
                                   InfLogView *view);
 void inf_client_log_free (InfClientLog *self);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 gboolean inf_job_actions_can_cancel (InfJobItem *item);
 gboolean inf_job_actions_has_result (InfJobItem *item);
 gboolean inf_job_actions_can_keep (InfJobItem *item);
@@ -17,5 +15,3 @@ void inf_job_actions_remove (GtkWidget *origin, InfClientModel *model, InfJobIte
 void inf_job_actions_run_again (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
 void inf_job_actions_duplicate (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
 void inf_job_actions_show_result (GtkWidget *origin, InfJobItem *item);
-
-G_END_DECLS

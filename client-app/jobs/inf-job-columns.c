@@ -390,7 +390,6 @@ find_sorted (InfJobColumns *self, gboolean *ret_is_descending)
 
 /**
  * inf_job_columns_get_sort:
- * @self: columns
  * @ret_is_descending: (out): which way
  *
  * Returns: (transfer full): the name of the column that the list is sorted by, "" for none

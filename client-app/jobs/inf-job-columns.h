@@ -4,8 +4,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfJobColumns InfJobColumns;
 
 InfJobColumns *inf_job_columns_new (GtkColumnView *view);
@@ -17,5 +15,3 @@ gboolean inf_job_columns_sort_moves (InfJobColumns *self);
 void inf_job_columns_set_narrow (InfJobColumns *self, gboolean is_narrow);
 void inf_job_columns_set_sort (InfJobColumns *self, const char *name, gboolean is_descending);
 void inf_job_columns_sort_again (InfJobColumns *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfStepTimes:
  * @began_unix: 0 before
@@ -104,5 +102,3 @@ gint64 inf_job_facts_get_elapsed (const InfJobFacts *facts, gint64 now_unix);
 gint64 inf_job_facts_get_remaining (const InfJobFacts *facts, gint64 now_unix);
 InfJobStepMark inf_job_facts_get_mark (const InfJobFacts *facts, InfJobStepIndex step);
 gint64 inf_job_facts_get_paid (const InfJobFacts *facts, const char *host);
-
-G_END_DECLS

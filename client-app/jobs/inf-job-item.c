@@ -109,7 +109,6 @@ inf_job_item_matches (InfJobItem *self, const char *folded)
 
 /**
  * inf_job_item_update:
- * @self: an item
  * @job: what is known of the job now; what it does not hold stays as it was
  */
 void

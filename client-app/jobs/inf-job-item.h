@@ -4,8 +4,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_ITEM (inf_job_item_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfJobItem, inf_job_item, INF, JOB_ITEM, GObject)
@@ -19,5 +17,3 @@ gboolean inf_job_item_matches (InfJobItem *self, const char *folded);
 
 void inf_job_item_update (InfJobItem *self, GVariant *job);
 void inf_job_item_tick (InfJobItem *self);
-
-G_END_DECLS

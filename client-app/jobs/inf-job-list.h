@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_LIST (inf_job_list_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfJobList, inf_job_list, INF, JOB_LIST, InfKeyedList)
@@ -22,5 +20,3 @@ guint inf_job_list_get_n_active (InfJobList *self);
 void inf_job_list_follow (InfJobList *self, InfService *service);
 void inf_job_list_reload (InfJobList *self);
 void inf_job_list_tick (InfJobList *self);
-
-G_END_DECLS

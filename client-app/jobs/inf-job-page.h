@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_PAGE (inf_job_page_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfJobPage, inf_job_page, INF, JOB_PAGE, AdwBin)
@@ -14,5 +12,3 @@ void inf_job_page_set_model (InfJobPage *self, InfClientModel *model);
 void inf_job_page_set_id (InfJobPage *self, const char *id);
 void inf_job_page_search (InfJobPage *self);
 void inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "client-app/jobs/inf-job-facts.h"
 
-G_BEGIN_DECLS
-
 char *inf_job_words_state (const InfJobFacts *facts);
 char *inf_job_words_reason (const InfJobFacts *facts);
 char *inf_job_words_status (const InfJobFacts *facts);
@@ -22,5 +20,3 @@ const char *inf_job_words_style (const InfJobFacts *facts);
 const char *inf_job_words_step (InfJobStepIndex step);
 const char *inf_job_words_mark (InfJobStepMark mark);
 char *inf_job_words_step_time (const InfJobFacts *facts, InfJobStepIndex step, gint64 now_unix);
-
-G_END_DECLS

@@ -307,7 +307,6 @@ inf_live_file_group_init (InfLiveFileGroup *self)
 
 /**
  * inf_live_file_group_set_job:
- * @self: a group
  * @model: whose job it is
  * @id: (nullable): of a job that runs; %NULL hides the group
  */

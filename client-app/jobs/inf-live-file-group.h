@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LIVE_FILE_GROUP (inf_live_file_group_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLiveFileGroup, inf_live_file_group, INF, LIVE_FILE_GROUP,
@@ -14,5 +12,3 @@ G_DECLARE_FINAL_TYPE (InfLiveFileGroup, inf_live_file_group, INF, LIVE_FILE_GROU
 void inf_live_file_group_set_job (InfLiveFileGroup *self, InfClientModel *model, const char *id);
 void inf_live_file_group_save (InfLiveFileGroup *self, const char *host, const char *name,
                                GFile *target);
-
-G_END_DECLS

@@ -100,9 +100,7 @@ count_line (InfFetchTally *self)
 
 /**
  * inf_fetch_tally_feed:
- * @tally: a tally
  * @data: (array length=size_bytes): the next part of a `fetch.jsonl`, from anyone
- * @size_bytes: its length
  *
  * A line counts once it has ended: the last one of a machine that failed may be cut off.
  *

@@ -2,8 +2,6 @@
 
 #include "widgets/plot/inf-series.h"
 
-G_BEGIN_DECLS
-
 #define INF_FETCH_TALLY_MAX_FAILURES 10000
 
 /**
@@ -43,5 +41,3 @@ gboolean inf_fetch_tally_feed (InfFetchTally *tally, const char *data, gsize siz
 InfSeries *inf_fetch_tally_make_rates (const InfFetchTally *tally, gint64 *ret_span_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFetchTally, inf_fetch_tally_free)
-
-G_END_DECLS

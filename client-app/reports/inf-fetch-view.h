@@ -4,8 +4,4 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 GtkWidget *inf_fetch_view_new (const InfFetchTally *tally);
-
-G_END_DECLS

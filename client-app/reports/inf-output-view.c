@@ -158,7 +158,6 @@ inf_output_view_is_report (const char *name)
 
 /**
  * inf_output_view_show_file:
- * @self: a view
  * @directory: of a result
  * @name: one of its files
  */

@@ -2,8 +2,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_OUTPUT_VIEW (inf_output_view_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfOutputView, inf_output_view, INF, OUTPUT_VIEW, AdwBin)
@@ -12,5 +10,3 @@ gboolean inf_output_view_is_report (const char *name);
 
 void inf_output_view_show_file (InfOutputView *self, const char *directory, const char *name);
 void inf_output_view_clear (InfOutputView *self);
-
-G_END_DECLS

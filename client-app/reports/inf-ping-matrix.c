@@ -96,7 +96,6 @@ read_times (JsonArray *pairs, JsonArray *sizes, guint index, GArray *hosts, InfP
 /**
  * inf_ping_matrix_parse:
  * @text: (array length=size_bytes): a `ping.json`, from anyone
- * @size_bytes: its length
  *
  * Returns: (transfer full) (nullable): %NULL where it is something else, or has no pair
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PING_MATRIX_MAX_HOSTS 32
 
 /**
@@ -40,5 +38,3 @@ InfPingMatrix *inf_ping_matrix_parse (const char *text, gsize size_bytes);
 void inf_ping_matrix_free (InfPingMatrix *matrix);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPingMatrix, inf_ping_matrix_free)
-
-G_END_DECLS

@@ -4,8 +4,4 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 GtkWidget *inf_ping_view_new (const InfPingMatrix *matrix);
-
-G_END_DECLS

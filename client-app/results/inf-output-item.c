@@ -53,7 +53,6 @@ inf_output_item_init (InfOutputItem *self)
 /**
  * inf_output_item_new:
  * @name: relative to the result's directory
- * @size_bytes: its length
  * @host: the name of the host it came from
  *
  * Returns: (transfer full): an output that nobody has checked yet

@@ -4,8 +4,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_OUTPUT_ITEM (inf_output_item_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfOutputItem, inf_output_item, INF, OUTPUT_ITEM, GObject)
@@ -18,5 +16,3 @@ guint64 inf_output_item_get_size (InfOutputItem *self);
 InfOutputMark inf_output_item_get_mark (InfOutputItem *self);
 
 void inf_output_item_set_mark (InfOutputItem *self, InfOutputMark mark);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_RESULT_ITEM (inf_result_item_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfResultItem, inf_result_item, INF, RESULT_ITEM, GObject)
@@ -26,5 +24,3 @@ gboolean inf_result_item_matches (InfResultItem *self, const char *folded);
 void inf_result_item_update (InfResultItem *self, GVariant *result);
 void inf_result_item_set_checking (InfResultItem *self, gboolean is_checking);
 void inf_result_item_take_marks (InfResultItem *self, GVariant *marks);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "client-app/results/inf-result-item.h"
 #include "libinfinity/inf-service.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_RESULT_LIST (inf_result_list_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfResultList, inf_result_list, INF, RESULT_LIST, GObject)
@@ -17,5 +15,3 @@ InfResultItem *inf_result_list_find (InfResultList *self, const char *name);
 GListModel *inf_result_list_get_items (InfResultList *self);
 
 void inf_result_list_reload (InfResultList *self);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_RESULT_PAGE (inf_result_page_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfResultPage, inf_result_page, INF, RESULT_PAGE, AdwBin)
@@ -15,5 +13,3 @@ InfResultItem *inf_result_page_get_item (InfResultPage *self);
 
 void inf_result_page_set_service (InfResultPage *self, InfService *service);
 void inf_result_page_show (InfResultPage *self, InfResultItem *item);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfResultSaveDone:
  * @owner: who asked
@@ -31,5 +29,3 @@ void inf_result_save_outputs (GtkWidget *owner, InfService *service, const char 
                               InfResultSaveDone done);
 void inf_result_save_archive (GtkWidget *owner, InfService *service, const char *result,
                               const char *ending, InfResultSaveBegun begun, InfResultSaveDone done);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfOutputMark:
  * @INF_OUTPUT_UNCHECKED: nobody looked yet
@@ -33,5 +31,3 @@ char *inf_result_words_incomplete (guint64 n_missing, const char *first);
 char *inf_result_words_export (GVariant *report);
 char *inf_result_words_when (gint64 unix_us, gint64 now_unix_us);
 char *inf_result_words_archive_name (const char *name, const char *ending);
-
-G_END_DECLS

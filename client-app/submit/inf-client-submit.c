@@ -425,7 +425,6 @@ inf_client_submit_can_run (InfClientSubmit *self)
 
 /**
  * inf_client_submit_take_spec:
- * @self: the page
  * @spec: a job's specification, `a{sv}`, from anyone
  *
  * Fills in the form with it, so that it can be looked at, changed and run; now, or as soon as it is
@@ -470,7 +469,6 @@ on_copy_progress (InfCopying *copying, InfClientSubmit *self)
 
 /**
  * inf_client_submit_run:
- * @self: the page
  *
  * Submits what the form holds, if it can run, and shows the job.
  */
@@ -492,7 +490,6 @@ inf_client_submit_run (InfClientSubmit *self)
 
 /**
  * inf_client_submit_take_file:
- * @self: the page
  * @file: a file that was dropped
  *
  * Puts it where it belongs: a job file fills in the form; another is the program or the file that
@@ -587,7 +584,6 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_client_submit_open_job_file:
- * @self: the page
  * @file: a job file, from anyone
  *
  * Fills in the form with it; or says what is wrong with it.

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CLIENT_SUBMIT (inf_client_submit_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfClientSubmit, inf_client_submit, INF, CLIENT_SUBMIT, AdwBin)
@@ -20,5 +18,3 @@ void inf_client_submit_take_file (InfClientSubmit *self, GFile *file);
 void inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file);
 void inf_client_submit_choose_job_file (InfClientSubmit *self);
 void inf_client_submit_save_job_file (InfClientSubmit *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_FORM_ROW (inf_form_row_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfFormRow, inf_form_row, INF, FORM_ROW, AdwActionRow)
@@ -18,5 +16,3 @@ void inf_form_row_set_value (InfFormRow *self, const char *value);
 void inf_form_row_set_choices (InfFormRow *self, const char *const *values,
                                const char *const *titles);
 void inf_form_row_mark (InfFormRow *self, const char *reason);
-
-G_END_DECLS

@@ -84,7 +84,6 @@ inf_plan_bar_show_words (InfPlanBar *self, const InfPlanWords *words)
 
 /**
  * inf_plan_bar_show_trouble:
- * @self: the bar
  * @title: why there is no plan
  * @more: more of it, or ""
  * @remedy: on a button, "" for none

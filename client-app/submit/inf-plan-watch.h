@@ -3,8 +3,6 @@
 #include "client-app/inf-client-model.h"
 #include "client-app/submit/inf-plan-bar.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfPlanWatch:
  *
@@ -25,5 +23,3 @@ void inf_plan_watch_stop (InfPlanWatch *self);
 void inf_plan_watch_refresh (InfPlanWatch *self);
 void inf_plan_watch_set_spec (InfPlanWatch *self, GVariant *spec, gboolean waits);
 void inf_plan_watch_set_problem (InfPlanWatch *self, const char *title, const char *reason);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPlanWords:
  * @is_possible: whether it would run now
@@ -37,5 +35,3 @@ void inf_plan_words_describe (InfPlanWords *words, GVariant *plan, gint64 balanc
 void inf_plan_words_clear (InfPlanWords *words);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfPlanWords, inf_plan_words_clear)
-
-G_END_DECLS

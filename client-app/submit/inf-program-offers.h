@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfProgramOffer:
  * @name: of the program
@@ -16,5 +14,3 @@ typedef struct
 } InfProgramOffer;
 
 GPtrArray *inf_program_offers_collect (GVariant *peers);
-
-G_END_DECLS

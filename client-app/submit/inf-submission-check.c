@@ -176,7 +176,6 @@ check_size (const InfTaskParameter *parameter, const char *value)
 
 /**
  * inf_submission_check_value:
- * @parameter: a parameter
  * @value: what was typed for it, not ""
  *
  * Returns: (transfer full) (nullable): what is wrong with it

@@ -83,7 +83,6 @@ set_internet (InfSubmission *self, gboolean is_wanted)
 
 /**
  * inf_submission_set_field:
- * @self: a submission
  * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, put,
  * nodes, slots, minutes, retries, waits, separate-folders, internet, memory, max-price, outputs,
  * name, to; or a parameter's name after "parameter:"
@@ -115,7 +114,6 @@ inf_submission_set_field (InfSubmission *self, const char *field, const char *te
 
 /**
  * inf_submission_place_file:
- * @self: a submission
  * @task: (nullable): the task it runs
  * @is_executable: of the file
  *

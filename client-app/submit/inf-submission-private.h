@@ -2,8 +2,6 @@
 
 #include "client-app/submit/inf-submission.h"
 
-G_BEGIN_DECLS
-
 #define INF_SUBMISSION_MAX_ARGS 256
 #define INF_SUBMISSION_MAX_INPUTS 1000
 #define INF_SUBMISSION_MAX_OUTPUTS 64
@@ -17,5 +15,3 @@ gboolean inf_submission_parse_price (const char *text, guint64 *ret_ucredits);
 char *inf_submission_format_price (guint64 ucredits);
 char *inf_submission_check_value (const InfTaskParameter *parameter, const char *value);
 void inf_submission_check (const InfSubmission *self, GPtrArray *problems);
-
-G_END_DECLS

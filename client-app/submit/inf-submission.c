@@ -84,7 +84,6 @@ inf_submission_get_value (const InfSubmission *self, const InfTaskParameter *par
 /**
  * inf_submission_is_unused:
  * @self: a submission of @task
- * @task: the task
  * @parameter: one of its parameters
  *
  * Returns: whether it is left out because of one that was given and can't be given together with it
@@ -134,7 +133,6 @@ inf_submission_add_input (InfSubmission *self, const char *path)
 
 /**
  * inf_submission_find_task:
- * @self: a submission
  * @tasks: (element-type InfTaskInfo): the tasks that there are
  *
  * Returns: (transfer none) (nullable): the task it runs

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SUBMISSION_MAX_NODES 250
 #define INF_SUBMISSION_MAX_SLOTS 1024
 #define INF_SUBMISSION_MAX_RETRIES 10
@@ -127,5 +125,3 @@ void inf_submission_problems_add (GPtrArray *problems, const char *field, gboole
                                   const char *reason);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSubmission, inf_submission_free)
-
-G_END_DECLS

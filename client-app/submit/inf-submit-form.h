@@ -3,8 +3,6 @@
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-submission.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfSubmitForm:
  *
@@ -33,5 +31,3 @@ void inf_submit_form_show (InfSubmitForm *self, GVariant *spec);
 void inf_submit_form_set_field (InfSubmitForm *self, const char *field, const char *text);
 void inf_submit_form_place_file (InfSubmitForm *self, const char *path);
 GVariant *inf_submit_form_check (InfSubmitForm *self, const char **ret_title, char **ret_reason);
-
-G_END_DECLS

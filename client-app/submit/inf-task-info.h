@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfTaskType:
  *
@@ -77,5 +75,3 @@ void inf_task_info_free (InfTaskInfo *info);
 const InfTaskParameter *inf_task_info_find (const InfTaskInfo *info, const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskInfo, inf_task_info_free)
-
-G_END_DECLS

@@ -310,7 +310,6 @@ handle_search (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const 
 
 /**
  * inf_bus_chat_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Chat1
  */

@@ -44,7 +44,6 @@ on_progress (InfCopyTracker *copies, gpointer client, const char *id, guint64 do
 
 /**
  * inf_bus_copies_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Copies1
  */

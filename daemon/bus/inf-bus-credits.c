@@ -32,7 +32,6 @@ handle_history (InfDBusCredits1 *skeleton, GDBusMethodInvocation *invocation, gu
 
 /**
  * inf_bus_credits_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Credits1
  */

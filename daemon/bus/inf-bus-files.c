@@ -554,7 +554,6 @@ stop_watching (gpointer store)
 
 /**
  * inf_bus_files_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Files1
  */

@@ -324,7 +324,6 @@ handle_read_lease_log (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation
 
 /**
  * inf_bus_host_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Host1
  */

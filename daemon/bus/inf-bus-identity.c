@@ -147,7 +147,6 @@ handle_import (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, GV
 
 /**
  * inf_bus_identity_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Identity1
  */

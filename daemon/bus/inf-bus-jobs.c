@@ -482,7 +482,6 @@ on_grid_changed (InfNode *node, gpointer user_data)
 
 /**
  * inf_bus_jobs_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Jobs1
  */

@@ -315,7 +315,6 @@ handle_quit (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *vi
 
 /**
  * inf_bus_node_new:
- * @node: the node
  * @loop: ended by Quit
  *
  * Returns: (transfer full): org.infinitygrid.Node1

@@ -122,7 +122,6 @@ peers_free (gpointer data)
 
 /**
  * inf_bus_peers_watch:
- * @node: the node
  * @skeleton: (type InfDBusNode1): tells those who subscribed what changes about the peers, from
  *   now on
  */

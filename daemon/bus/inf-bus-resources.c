@@ -146,7 +146,6 @@ view_free (gpointer data)
 
 /**
  * inf_bus_resources_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Resources1
  */

@@ -280,7 +280,6 @@ watch_folders (InfNode *node, InfDBusResults1 *skeleton)
 
 /**
  * inf_bus_results_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Results1
  */

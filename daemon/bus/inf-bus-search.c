@@ -201,7 +201,6 @@ handle_fetch (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const 
 
 /**
  * inf_bus_search_watch:
- * @node: the node
  * @skeleton: (type InfDBusFiles1): answers who looks for files in the grid, from now on
  */
 void

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfBusSubscribers:
  *
@@ -21,5 +19,3 @@ void inf_bus_subscribers_add (InfBusSubscribers *subscribers, GDBusConnection *c
 void inf_bus_subscribers_remove (InfBusSubscribers *subscribers, GDBusConnection *connection);
 void inf_bus_subscribers_emit (InfBusSubscribers *subscribers, const char *interface,
                                const char *signal, GVariant *arguments);
-
-G_END_DECLS

@@ -258,7 +258,6 @@ handle_stats (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, InfNod
 
 /**
  * inf_bus_table_new:
- * @node: the node
  *
  * Returns: (transfer full): org.infinitygrid.Table1
  */

@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* The D-Bus interfaces, each a view of the node. Every function makes one and connects it to the
  * node's signals; (transfer full). The node outlives them. */
 GDBusInterfaceSkeleton *inf_bus_node_new (InfNode *node, GMainLoop *loop);
@@ -28,5 +26,3 @@ void inf_bus_search_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
 
 InfCopy *inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id);
 gboolean inf_bus_require_grid (InfNode *node, GDBusMethodInvocation *invocation);
-
-G_END_DECLS

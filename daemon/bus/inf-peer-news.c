@@ -73,7 +73,6 @@ inf_peer_news_free (InfPeerNews *news)
 
 /**
  * inf_peer_news_forget_all:
- * @news: the news
  *
  * Whoever is heard of again after this has joined: the grid is another.
  */
@@ -170,7 +169,6 @@ tell_changes (InfPeerNews *news, Told *told, gint64 now_us)
 
 /**
  * inf_peer_news_changed:
- * @news: the news
  * @id: a peer about which something changed, or which joined
  * @now_us: the time
  */
@@ -197,7 +195,6 @@ inf_peer_news_changed (InfPeerNews *news, const InfPeerId *id, gint64 now_us)
 
 /**
  * inf_peer_news_gone:
- * @news: the news
  * @id: a peer that died, left or was removed
  * @now_us: the time
  *
@@ -230,7 +227,6 @@ inf_peer_news_gone (InfPeerNews *news, const InfPeerId *id, gint64 now_us)
 
 /**
  * inf_peer_news_get_deadline_us:
- * @news: the news
  *
  * Returns: when inf_peer_news_tick() has something to tell, %G_MAXINT64 for never
  */
@@ -246,7 +242,6 @@ inf_peer_news_get_deadline_us (const InfPeerNews *news)
 
 /**
  * inf_peer_news_tick:
- * @news: the news
  * @now_us: the time
  *
  * Tells what has waited long enough.

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPeerNewsType:
  * @INF_PEER_NEWS_JOINED: a peer became known, or came back: all its fields
@@ -46,5 +44,3 @@ void inf_peer_news_tick (InfPeerNews *news, gint64 now_us);
 void inf_peer_news_forget_all (InfPeerNews *news);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPeerNews, inf_peer_news_free)
-
-G_END_DECLS

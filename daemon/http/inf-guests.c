@@ -340,7 +340,6 @@ inf_guests_add_to_list (InfGuests *guests, GVariantBuilder *list)
 
 /**
  * inf_guests_check_async:
- * @guests: guests
  * @name: (nullable): one of them; %NULL for all
  * @callback: when it is known of each whether it lives: at once, or within three seconds
  * @user_data: for @callback

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGuests:
  *
@@ -32,5 +30,3 @@ void inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCal
 gboolean inf_guests_check_finish (GAsyncResult *result, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGuests, inf_guests_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "daemon/http/inf-web-key.h"
 
-G_BEGIN_DECLS
-
 #define INF_HTTP_COOKIE "infinity"
 
 /**
@@ -26,5 +24,3 @@ typedef struct
 const char *inf_http_access_refuse (const InfWebKey *key, const InfHttpClaims *claims);
 InfWebCaller inf_http_access_identify (const InfWebKey *key, const InfHttpClaims *claims,
                                        gint64 now_unix_s, char **ret_node);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <json-glib/json-glib.h>
 
-G_BEGIN_DECLS
-
 /* What programs send, from anyone who has a token. */
 
 JsonObject *inf_http_body_parse (GBytes *body, GError **error);
@@ -12,5 +10,3 @@ GVariant *inf_http_body_read_job (JsonObject *object, GError **error);
 gboolean inf_http_body_read_text (JsonObject *object, const char *name, const char **text,
                                   GError **error);
 GPtrArray *inf_http_body_read_resources (JsonObject *object, GError **error);
-
-G_END_DECLS

@@ -31,7 +31,6 @@ inf_http_call_free (InfHttpCall *call)
 
 /**
  * inf_http_call_get_name:
- * @call: a call
  *
  * Returns: (nullable): UTF-8: what the path names where its route has `{…}`
  */
@@ -57,7 +56,6 @@ inf_http_call_get_if_none_match (InfHttpCall *call)
 
 /**
  * inf_http_call_get_query:
- * @call: a call
  * @key: of `?KEY=VALUE`
  *
  * Returns: (nullable): UTF-8: the value
@@ -81,7 +79,6 @@ read_number (InfHttpCall *call, const char *key, guint64 max, guint64 *value, GE
 
 /**
  * inf_http_call_get_number:
- * @call: a call
  * @key: of `?KEY=VALUE`
  * @value: (inout): left alone where there is none
  * @error: #INF_ERROR_INVALID for what is no number
@@ -120,7 +117,6 @@ inf_http_call_get_object (InfHttpCall *call)
 
 /**
  * inf_http_call_accepts:
- * @call: a call
  * @type: a media type
  *
  * Returns: whether the caller names it among those that it takes
@@ -195,7 +191,6 @@ inf_http_call_answer_text (InfHttpCall *call, guint status, const char *type, GB
  * @call: (transfer full): a call
  * @type: (transfer none): its media type, a constant
  * @fd: (transfer full): a file that only grows, if it changes, open for reading
- * @size_bytes: its length
  *
  * Sends the part of it that was asked for, or all.
  */

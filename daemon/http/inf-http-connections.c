@@ -117,7 +117,6 @@ cut_most_urgent (InfHttpConnections *connections)
 
 /**
  * inf_http_connections_give:
- * @connections: the connections
  * @socket: one of them, or a new one
  * @seconds: how long it may go on without another call of this; 0 for as long as it likes
  */

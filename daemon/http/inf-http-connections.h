@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_HTTP_MAX_CONNECTIONS 128
 
 /**
@@ -22,5 +20,3 @@ void inf_http_connections_give (InfHttpConnections *connections, GSocket *socket
 void inf_http_connections_cut (GSocket *socket);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpConnections, inf_http_connections_free)
-
-G_END_DECLS

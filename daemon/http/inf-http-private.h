@@ -5,8 +5,6 @@
 
 #include <libsoup/soup.h>
 
-G_BEGIN_DECLS
-
 /* What the files of the server share. A call is made and sent in the server's thread, and belongs
  * to the main context in between. */
 
@@ -47,5 +45,3 @@ void inf_http_send_problem (SoupServerMessage *message, guint status, const char
                             const char *detail);
 void inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes,
                          gboolean has_tls);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 #include <gio/gio.h>
 #include <json-glib/json-glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfHttpServer:
  *
@@ -95,5 +93,3 @@ void inf_http_call_answer_file (InfHttpCall *call, const char *type, int fd, gui
 void inf_http_call_answer_error (InfHttpCall *call, GError *error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpServer, inf_http_server_free)
-
-G_END_DECLS

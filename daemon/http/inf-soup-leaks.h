@@ -2,8 +2,6 @@
 
 #include <libsoup/soup.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSoupLeaks:
  *
@@ -16,5 +14,3 @@ InfSoupLeaks *inf_soup_leaks_new (void);
 void inf_soup_leaks_free (InfSoupLeaks *leaks);
 
 void inf_soup_leaks_note_request (InfSoupLeaks *leaks, SoupServerMessage *message);
-
-G_END_DECLS

@@ -108,7 +108,6 @@ inf_web_certificate_load (const char *state_dir, GError **error)
 
 /**
  * inf_web_certificate_dup_fingerprint:
- * @certificate: a certificate
  *
  * Returns: (transfer full): its SHA-256 as browsers show it, "3F:A0:…"
  */

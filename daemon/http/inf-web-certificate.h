@@ -2,9 +2,5 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 GTlsCertificate *inf_web_certificate_load (const char *state_dir, GError **error);
 char *inf_web_certificate_dup_fingerprint (GTlsCertificate *certificate);
-
-G_END_DECLS

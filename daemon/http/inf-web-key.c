@@ -128,7 +128,6 @@ inf_web_key_free (InfWebKey *key)
 
 /**
  * inf_web_key_get_host:
- * @key: the key
  *
  * Browsers send the cookies of 127.0.0.1 to every port of it, also to one where another user of the
  * machine listens. All of them take what ends in .localhost for this machine (RFC 6761, 6.3), so
@@ -144,7 +143,6 @@ inf_web_key_get_host (const InfWebKey *key)
 
 /**
  * inf_web_key_make_token:
- * @key: the key
  * @node: (nullable): the name of a node that may register, search and report with it; %NULL: the
  *   owner, who may do everything
  * @error: #INF_ERROR_INVALID for a name that no node can have
@@ -185,7 +183,6 @@ read_node (const InfWebKey *key, const char *token, const char *dot)
 
 /**
  * inf_web_key_check_token:
- * @key: the key
  * @token: from anyone
  * @ret_node: (out): a node's name, for its token; otherwise left alone
  *
@@ -207,7 +204,6 @@ inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_nod
 
 /**
  * inf_web_key_make_cookie:
- * @key: the key
  * @expires_unix_s: until when it holds, in seconds since 1970
  *
  * Returns: (transfer full): what the owner's browser shows instead of a token
@@ -223,7 +219,6 @@ inf_web_key_make_cookie (const InfWebKey *key, gint64 expires_unix_s)
 
 /**
  * inf_web_key_check_cookie:
- * @key: the key
  * @cookie: from anyone
  * @now_unix_s: the time, in seconds since 1970
  *

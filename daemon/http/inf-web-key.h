@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfWebCaller:
  * @INF_WEB_CALLER_ANYBODY: who shows nothing that holds
@@ -40,5 +38,3 @@ char *inf_web_key_make_cookie (const InfWebKey *key, gint64 expires_unix_s);
 gboolean inf_web_key_check_cookie (const InfWebKey *key, const char *cookie, gint64 now_unix_s);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWebKey, inf_web_key_free)
-
-G_END_DECLS

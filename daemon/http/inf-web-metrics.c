@@ -149,7 +149,6 @@ add_process (GString *out)
 
 /**
  * inf_web_metrics_to_text:
- * @node: a node
  *
  * Returns: (transfer full): what a dashboard follows
  */

@@ -4,8 +4,6 @@
 #include "daemon/http/inf-http-server.h"
 #include "daemon/http/inf-web.h"
 
-G_BEGIN_DECLS
-
 struct _InfWeb
 {
   InfNode *node;
@@ -62,5 +60,3 @@ void inf_web_answer_deleting (InfHttpCall *call, gpointer web);
 
 /* inf-web-metrics.c */
 char *inf_web_metrics_to_text (InfNode *node);
-
-G_END_DECLS

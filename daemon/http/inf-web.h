@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfWeb:
  *
@@ -25,5 +23,3 @@ char *inf_web_make_token (InfWeb *web, const char *node, GError **error);
 char *inf_web_make_login (InfWeb *web);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWeb, inf_web_free)
-
-G_END_DECLS

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfApproval:
  *
@@ -35,5 +33,3 @@ void inf_approval_set_host (InfApproval *requests, InfLender *host);
 GPtrArray *inf_approval_list (InfApproval *requests);
 gboolean inf_approval_answer (InfApproval *requests, guint64 id, gboolean accepts, GError **error);
 const InfRequest *inf_approval_get (InfApproval *requests, guint64 id);
-
-G_END_DECLS

@@ -121,7 +121,6 @@ ask_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
 
 /**
  * inf_idle_watch_get_idle_s:
- * @watch: a watch
  * @ret_source: (out) (transfer none): who says so: "logind", "terminals", or "" for nobody
  *
  * logind counts from the moment when a session called itself idle, so that its own delay, some

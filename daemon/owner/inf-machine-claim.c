@@ -115,7 +115,6 @@ take (InfMachineClaim *claim, const char *name)
 
 /**
  * inf_machine_claim_hold:
- * @claim: a claim
  *
  * Returns: whether this node may lend the machine: the system's always, a user's while neither the
  *   system's wants to nor another user's was first

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfMachineClaim:
  *
@@ -21,5 +19,3 @@ gboolean inf_machine_claim_hold (InfMachineClaim *claim);
 gboolean inf_machine_claim_can_be_asked (const InfMachineClaim *claim);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMachineClaim, inf_machine_claim_free)
-
-G_END_DECLS

@@ -169,7 +169,6 @@ inf_owner_rules_check (const InfOwnerRules *rules, GError **error)
 
 /**
  * inf_owner_reason_to_text:
- * @reason: a reason
  *
  * Returns: (transfer none): its code in the D-Bus contract; "" for %INF_OWNER_LENDS
  */

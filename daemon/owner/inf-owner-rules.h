@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-traffic.h"
 
-G_BEGIN_DECLS
-
 #define INF_OWNER_MAX_HOURS 64
 #define INF_OWNER_MINUTES_PER_DAY 1440
 /* Of InfOwnerRules.snoozed_until_unix_us: until the owner says otherwise */
@@ -104,5 +102,3 @@ gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
 gboolean inf_owner_rules_check (const InfOwnerRules *rules, GError **error);
 const char *inf_owner_reason_to_text (InfOwnerReason reason);
 const char *inf_owner_reason_describe (InfOwnerReason reason);
-
-G_END_DECLS

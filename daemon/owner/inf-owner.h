@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfOwner:
  *
@@ -34,5 +32,3 @@ void inf_owner_set_lends (InfOwner *owner, gboolean lends);
 InfOwnerVerdict inf_owner_get_verdict (InfOwner *owner);
 void inf_owner_read_sensors (InfOwner *owner, InfOwnerSensors *ret_sensors,
                              const char **ret_idle_source);
-
-G_END_DECLS

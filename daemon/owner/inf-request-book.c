@@ -97,7 +97,6 @@ add_request (InfRequestBook *book, const InfRequest *asked, gint64 now_us)
 
 /**
  * inf_request_book_ask:
- * @book: a book
  * @asked: what is asked; id and times are ignored
  * @now_us: the boot time
  * @ret_request: (out) (transfer none): the open question, of %INF_REQUEST_OPEN
@@ -132,7 +131,6 @@ inf_request_book_get (InfRequestBook *book, guint64 id)
 
 /**
  * inf_request_book_answer:
- * @book: a book
  * @id: of an open question
  * @accepts: what the owner says
  * @now_us: the boot time
@@ -157,7 +155,6 @@ inf_request_book_answer (InfRequestBook *book, guint64 id, gboolean accepts, gin
 
 /**
  * inf_request_book_use:
- * @book: a book
  * @client: whose lease was signed: a yes is for one
  */
 void
@@ -177,7 +174,6 @@ inf_request_book_remove (InfRequestBook *book, guint64 id)
 
 /**
  * inf_request_book_list:
- * @book: a book
  *
  * Returns: (transfer none) (element-type InfRequest): what is open, oldest first
  */
@@ -189,7 +185,6 @@ inf_request_book_list (InfRequestBook *book)
 
 /**
  * inf_request_book_next_expiry_us:
- * @book: a book
  *
  * Returns: when the oldest open question expires; 0 when none is open
  */

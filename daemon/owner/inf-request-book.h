@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* How long the owner may take for an answer. */
 #define INF_REQUEST_LIFETIME_US (120 * (gint64)G_USEC_PER_SEC)
 /* How long a yes waits for the client to ask again, and a no keeps it from asking again. */
@@ -72,5 +70,3 @@ const InfRequest *inf_request_book_get (InfRequestBook *book, guint64 id);
 gint64 inf_request_book_next_expiry_us (InfRequestBook *book);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRequestBook, inf_request_book_free)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCpuTimes:
  * @busy: of all processors, in clock ticks since the machine started
@@ -38,5 +36,3 @@ typedef struct _InfIdleWatch InfIdleWatch;
 InfIdleWatch *inf_idle_watch_new (void);
 void inf_idle_watch_free (InfIdleWatch *watch);
 gint64 inf_idle_watch_get_idle_s (InfIdleWatch *watch, const char **ret_source);
-
-G_END_DECLS

@@ -185,7 +185,6 @@ apply_policy (InfCapacity *self)
 
 /**
  * inf_capacity_apply:
- * @capacity: a capacity
  * @settings: what the owner wants from now on; copied
  * @report: what this machine can do
  * @obstacle: (nullable): why it can't contain a job
@@ -210,7 +209,6 @@ inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
 
 /**
  * inf_capacity_set_paused:
- * @capacity: a capacity
  * @reason: (nullable): a constant clause: why the owner lends nothing for now; %NULL: it is lent
  *
  * Leases that there are go on.
@@ -227,7 +225,6 @@ inf_capacity_set_paused (InfCapacity *capacity, const char *reason)
 
 /**
  * inf_capacity_set_draining:
- * @capacity: a capacity
  * @is_draining: whether no job is taken any more, as this node is about to leave
  */
 void

@@ -6,8 +6,6 @@
 #include "grid/host/inf-lender.h"
 #include "grid/sandbox/inf-sandbox-probe.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfCapacity:
  *
@@ -31,5 +29,3 @@ void inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
                          const InfSandboxReport *report, const char *obstacle);
 void inf_capacity_set_paused (InfCapacity *capacity, const char *reason);
 void inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining);
-
-G_END_DECLS

@@ -198,7 +198,6 @@ inf_disk_watch_free (InfDiskWatch *watch)
 
 /**
  * inf_disk_watch_set_limit:
- * @watch: a watch
  * @limit_bytes: what all jobs together may write; 0: as much as they like
  */
 void

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDiskWatch:
  *
@@ -18,5 +16,3 @@ void inf_disk_watch_free (InfDiskWatch *watch);
 void inf_disk_watch_set_limit (InfDiskWatch *watch, guint64 limit_bytes);
 
 guint64 inf_disk_usage_of (const char *path);
-
-G_END_DECLS

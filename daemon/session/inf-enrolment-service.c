@@ -223,7 +223,6 @@ inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *no
 
 /**
  * inf_enrolment_join_finish:
- * @result: what the callback was given
  * @ret_addresses: (out) (transfer full): where the grid was found; left alone on failure
  * @error: #INF_ERROR_INVALID for no token, #INF_ERROR_EXPIRED, #INF_ERROR_REFUSED for a spent one,
  *   #INF_ERROR_DENIED for a forged one, #INF_ERROR_UNREACHABLE

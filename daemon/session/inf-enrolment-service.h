@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_METHOD_ENROL "grid.enrol"      /* identity's enrolment request → reply */
 #define INF_METHOD_GRID_ORDER "grid.order" /* an #InfGridOrder → its reply */
 
@@ -22,5 +20,3 @@ void inf_enrolment_join_async (InfKeypair *keypair, const char *token, const cha
                                GAsyncReadyCallback callback, gpointer user_data);
 InfMembership *inf_enrolment_join_finish (GAsyncResult *result, char ***ret_addresses,
                                           GError **error);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfGossipCarrier:
  *
@@ -16,5 +14,3 @@ InfGossipCarrier *inf_gossip_carrier_new (InfGossip *gossip, InfLinks *links);
 void inf_gossip_carrier_free (InfGossipCarrier *carrier);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipCarrier, inf_gossip_carrier_free)
-
-G_END_DECLS

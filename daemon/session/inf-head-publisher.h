@@ -3,8 +3,6 @@
 #include "discovery/table/inf-dht.h"
 #include "grid/ledger/inf-ledger.h"
 
-G_BEGIN_DECLS
-
 #define INF_HEAD_KEY_PREFIX "account/"
 
 /**
@@ -20,5 +18,3 @@ InfHeadPublisher *inf_head_publisher_new (InfDht *table, InfLedger *ledger,
 void inf_head_publisher_stop (InfHeadPublisher *publisher);
 
 void inf_head_publisher_look (InfHeadPublisher *publisher);
-
-G_END_DECLS

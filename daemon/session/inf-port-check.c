@@ -147,7 +147,6 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
 
 /**
  * inf_port_check_finish:
- * @result: what the callback got
  * @ret_is_reached: (out): whether the member got through
  *
  * Returns: (transfer full) (nullable): the name of the member that tried; %NULL if none did

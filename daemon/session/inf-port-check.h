@@ -3,12 +3,8 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 void inf_port_check_serve (InfLinks *links, InfGossip *gossip);
 
 void inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback callback,
                            gpointer user_data);
 char *inf_port_check_finish (GAsyncResult *result, gboolean *ret_is_reached);
-
-G_END_DECLS

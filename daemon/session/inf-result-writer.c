@@ -683,7 +683,6 @@ has_result (const char *name, gpointer user_data)
 
 /**
  * inf_result_writer_get_keeper:
- * @writer: a writer
  *
  * Returns: it as jobs need it; valid as long as @writer is
  */
@@ -701,7 +700,6 @@ inf_result_writer_get_keeper (InfResultWriter *writer)
 
 /**
  * inf_result_writer_set_table:
- * @writer: a writer
  * @table: (nullable) (transfer none): where the outputs go that jobs put there
  */
 void

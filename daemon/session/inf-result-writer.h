@@ -7,8 +7,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfResultWriter InfResultWriter;
 
 InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
@@ -19,5 +17,3 @@ InfJobKeeper inf_result_writer_get_keeper (InfResultWriter *writer);
 void inf_result_writer_set_table (InfResultWriter *writer, InfDht *table);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)
-
-G_END_DECLS

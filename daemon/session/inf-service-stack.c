@@ -170,7 +170,6 @@ inf_service_stack_drop (InfServiceStack *services)
 
 /**
  * inf_service_stack_find:
- * @services: services
  * @name: one of the list
  *
  * Returns: (transfer none) (nullable): what its `start` gave; %NULL while it does not run

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSessionService:
  * @name: what it is found by
@@ -46,5 +44,3 @@ void inf_service_stack_drop (InfServiceStack *services);
 gpointer inf_service_stack_find (InfServiceStack *services, const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfServiceStack, inf_service_stack_unref)
-
-G_END_DECLS

@@ -15,8 +15,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* How long a host that stops waits for its clients to fetch their outputs and to settle. */
 #define INF_SESSION_PATIENCE_MS 10000
 
@@ -88,5 +86,3 @@ InfRegistry *inf_session_get_registry (InfSession *session);
 InfJobContext *inf_session_get_context (InfSession *session);
 InfChat *inf_session_get_chat (InfSession *session);
 guint16 inf_session_get_port (InfSession *session);
-
-G_END_DECLS

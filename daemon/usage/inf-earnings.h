@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEarning:
  * @time_unix_us: when it was booked
@@ -30,5 +28,3 @@ typedef struct
 
 GArray *inf_earnings_by_day (const GArray *earnings, guint n_days, GDateTime *now);
 gint64 inf_day_begin_unix_us (GDateTime *now, int days);
-
-G_END_DECLS

@@ -59,7 +59,6 @@ forget_samples (InfHistory *history, gint64 before_unix_us, GError **error)
 
 /**
  * inf_history_add_sample:
- * @history: a history
  * @sample: a minute's mean
  * @error: as inf_db_fail()
  *
@@ -82,7 +81,6 @@ inf_history_add_sample (InfHistory *history, const InfSample *sample, GError **e
 
 /**
  * inf_history_list_samples:
- * @history: a history
  * @since_unix_us: from when on
  * @error: as inf_db_fail()
  *
@@ -128,7 +126,6 @@ forget_leases (InfHistory *history, GError **error)
 
 /**
  * inf_history_put_lease:
- * @history: a history
  * @lease: one that is over; in the place of what was known of it before
  * @error: as inf_db_fail()
  */
@@ -162,7 +159,6 @@ text_of (InfDbStatement *statement, int column)
 
 /**
  * inf_history_list_leases:
- * @history: a history
  * @offset: how many of the newest to leave out
  * @limit: how many at most, up to %INF_HISTORY_MAX_LISTED
  * @error: as inf_db_fail()

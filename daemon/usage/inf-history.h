@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfHistory:
  *
@@ -58,5 +56,3 @@ void inf_past_lease_free (InfPastLease *lease);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHistory, inf_history_close)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPastLease, inf_past_lease_free)
-
-G_END_DECLS

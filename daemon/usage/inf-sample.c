@@ -28,7 +28,6 @@ inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind)
 
 /**
  * inf_sample_ring_add:
- * @ring: a ring
  * @sample: the newest; takes the oldest one's place when the ring is full
  */
 void
@@ -43,7 +42,6 @@ inf_sample_ring_add (InfSampleRing *ring, const InfSample *sample)
 
 /**
  * inf_sample_ring_get:
- * @ring: a ring
  * @place: below its length; 0 for the oldest
  */
 const InfSample *

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSampleKind:
  * @INF_SAMPLE_CPU: percent of all processors, by everything
@@ -47,5 +45,3 @@ const InfSample *inf_sample_ring_get (const InfSampleRing *ring, guint place);
 
 const char *inf_sample_kind_to_text (InfSampleKind kind);
 gboolean inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind);
-
-G_END_DECLS

@@ -326,7 +326,6 @@ count_earnings_anew (InfUsageMonitor *self)
 
 /**
  * inf_usage_monitor_set_host:
- * @resources: a watch
  * @host: (nullable): the leases of others, borrowed until the next call; %NULL: there are none
  */
 void
@@ -343,7 +342,6 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfLender *host)
 
 /**
  * inf_usage_monitor_set_ledger:
- * @resources: a watch
  * @ledger: (nullable): what is earned, borrowed until the next call; %NULL: this node is in no grid
  */
 void
@@ -355,7 +353,6 @@ inf_usage_monitor_set_ledger (InfUsageMonitor *resources, InfLedger *ledger)
 
 /**
  * inf_usage_monitor_set_live:
- * @resources: a watch
  * @func: (nullable): called once a second from now on; %NULL: nobody looks on any more
  * @user_data: for @func
  */
@@ -377,7 +374,6 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
 
 /**
  * inf_usage_monitor_get_jobs_ticks:
- * @resources: a watch
  *
  * Returns: the processor time that jobs of others have used since the start, in clock ticks
  */
@@ -390,8 +386,6 @@ inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
 
 /**
  * inf_usage_monitor_look_at_lease:
- * @resources: a watch
- * @lease: a lease
  * @ret_cpu_milli: (out): processors that it uses, times 1000; -1 unknown
  * @ret_memory_bytes: (out): memory that it uses; -1 unknown
  */
@@ -442,7 +436,6 @@ read_earnings (InfUsageMonitor *self, gint64 since_unix_us, GError **error)
 
 /**
  * inf_usage_monitor_list_earnings:
- * @resources: a watch
  * @n_days: how many days
  * @error: what the ledger says
  *
@@ -467,7 +460,6 @@ inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GErro
 
 /**
  * inf_usage_monitor_get_earned_today:
- * @resources: a watch
  *
  * Returns: what today brought, with what is not settled yet
  */
@@ -506,7 +498,6 @@ list_ring (const InfSampleRing *ring, gint64 since_unix_us)
 
 /**
  * inf_usage_monitor_list_samples:
- * @resources: a watch
  * @since_unix_us: from when on
  * @step_s: 1 or 60
  * @error: #INF_ERROR_INVALID for another step

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfUsageMonitor:
  *
@@ -41,5 +39,3 @@ GArray *inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_day
 GArray *inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us,
                                         guint step_s, GError **error);
 InfHistory *inf_usage_monitor_get_history (InfUsageMonitor *resources);
-
-G_END_DECLS

@@ -26,7 +26,6 @@ describe_entry (InfNode *node, const InfEntry *entry)
 
 /**
  * inf_view_describe_credits:
- * @node: the node
  *
  * Returns: (transfer floating): an `a{sv}` of its account, all 0 in no grid
  */
@@ -47,7 +46,6 @@ inf_view_describe_credits (InfNode *node)
 
 /**
  * inf_view_list_credit_entries:
- * @node: the node
  * @offset: how many to pass over, of the newest first
  * @limit: how many at most
  * @error: what keeps it out of its grid, or what the ledger says

@@ -77,7 +77,6 @@ told_state (InfNode *node, InfJob *job)
 
 /**
  * inf_view_describe_job:
- * @node: the node
  * @job: one of its jobs
  *
  * Returns: (transfer floating): the a{sv} that the contract documents
@@ -246,7 +245,6 @@ select_rows (Listing *listing, const char *filter, guint offset, guint limit, GE
 
 /**
  * inf_view_list_jobs_async:
- * @node: the node
  * @filter: "" for all jobs, "active", or a state
  * @offset: how many to pass over, of the newest first
  * @limit: how many at most, 1000 in any case

@@ -5,7 +5,6 @@
 
 /**
  * inf_view_require_grid:
- * @node: the node
  * @error: what keeps it out of its grid
  *
  * Returns: whether it takes part in one; what is known of it can be asked for until it is left
@@ -54,7 +53,6 @@ count_active_jobs (InfNode *node)
 
 /**
  * inf_view_describe_node:
- * @node: the node
  *
  * Returns: (transfer floating): an `a{sv}` of how it is with all of it, at a glance: the keys of
  *   `infinity status --json`, and `connection-detail` and `sharing`, which are Node1.StateDetail

@@ -96,7 +96,6 @@ inf_view_describe_peer (const InfPeerInfo *info)
 
 /**
  * inf_view_get_peer_name:
- * @node: the node
  * @id: any peer
  *
  * Returns: (transfer full): its name, or the beginning of its id when it is not known
@@ -112,7 +111,6 @@ inf_view_get_peer_name (InfNode *node, const InfPeerId *id)
 
 /**
  * inf_view_list_peers:
- * @node: the node
  * @error: what keeps it out of its grid
  *
  * Returns: (transfer floating) (nullable): `aa{sv}`

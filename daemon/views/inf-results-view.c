@@ -72,7 +72,6 @@ describe_manifest (InfNode *node, const InfManifest *manifest)
 
 /**
  * inf_view_list_results:
- * @node: the node
  * @limit: how many at most, the newest first
  * @error: what keeps its results from being read
  *
@@ -101,7 +100,6 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
 
 /**
  * inf_view_describe_result:
- * @node: the node
  * @name: of a job
  * @error: why there is no such result
  *

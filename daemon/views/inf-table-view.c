@@ -20,7 +20,6 @@ may_write_job (InfNode *node, const char *key, GError **error)
 
 /**
  * inf_view_may_write_key:
- * @node: the node
  * @key: of the table
  * @deletes: whether it is to go, as what a job has left may at any time
  * @error: #INF_ERROR_DENIED

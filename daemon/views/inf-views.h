@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* How what a node has and does looks to its clients, whichever way they ask: the `a{sv}` that
  * assets/org.infinitygrid.xml documents. Every GVariant is floating; lists are `aa{sv}`. */
 
@@ -43,5 +41,3 @@ GVariant *inf_view_list_credit_entries (InfNode *node, guint offset, guint limit
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);
 GVariant *inf_view_list_leases (InfNode *node);
 char *inf_view_get_lease_id (InfHostLease *lease);
-
-G_END_DECLS

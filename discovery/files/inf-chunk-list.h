@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-store.h"
 
-G_BEGIN_DECLS
-
 /* An object's chunk list has 32 bytes for each chunk: the state of SHA-256 when it has read the
  * object up to that chunk's end, and for the last chunk the object's name. So a chunk can be
  * checked by itself, from the state before it to its own. And when every chunk has passed, in
@@ -23,5 +21,3 @@ gboolean inf_chunk_list_is_for (GBytes *list, const InfObject *object);
 gboolean inf_chunk_list_check (GBytes *list, guint index, const guint8 *data, gsize n_bytes);
 gboolean inf_chunk_list_agree (GBytes *one, GBytes *other, guint index);
 guint inf_chunk_list_find_dispute (GBytes *one, GBytes *other);
-
-G_END_DECLS

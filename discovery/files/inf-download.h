@@ -3,8 +3,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/files/inf-traffic.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfDownload:
  *
@@ -26,5 +24,3 @@ guint64 inf_download_get_position (InfDownload *download);
 const GError *inf_download_get_problem (InfDownload *download, guint index);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDownload, inf_download_unref)
-
-G_END_DECLS

@@ -188,7 +188,6 @@ need_item (InfFetchPlan *plan, const InfObject *object)
 
 /**
  * inf_fetch_plan_want:
- * @plan: a plan
  * @objects: (array length=n_objects): what is wanted and not here; one may be in it twice
  * @n_objects: how many
  * @source: a peer that has all of them, or says so
@@ -222,7 +221,6 @@ inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objec
 
 /**
  * inf_fetch_plan_offer:
- * @plan: a plan
  * @want: a want; nothing happens when it is over
  * @source: another peer that has every object of it, or says so
  */
@@ -298,7 +296,6 @@ stop_request (InfFetchPlan *plan, Request *request, const GError *error)
 
 /**
  * inf_fetch_plan_moved:
- * @plan: a plan
  * @request: a request; nothing happens when it is over
  * @position_bytes: how far it is in its objects, as if they came one after the other without end
  * @now_us: monotonic time
@@ -321,8 +318,6 @@ inf_fetch_plan_moved (InfFetchPlan *plan, guint request, guint64 position_bytes,
 
 /**
  * inf_fetch_plan_arrived:
- * @plan: a plan
- * @request: a request
  * @index: which of its objects is here, verified
  *
  * Returns: whether anybody still wants it
@@ -348,8 +343,6 @@ inf_fetch_plan_arrived (InfFetchPlan *plan, guint request, guint index)
 
 /**
  * inf_fetch_plan_missed:
- * @plan: a plan
- * @request: a request
  * @index: which of its objects the source does not have, or sent something else for
  * @error: what is wrong
  */
@@ -367,7 +360,6 @@ inf_fetch_plan_missed (InfFetchPlan *plan, guint request, guint index, const GEr
 
 /**
  * inf_fetch_plan_ended:
- * @plan: a plan
  * @request: a request of which nothing more comes
  * @error: (nullable): what is wrong with all that did not arrive; %NULL when each was told of
  */
@@ -628,7 +620,6 @@ finish_want (InfFetchPlan *plan, Want *want)
 
 /**
  * inf_fetch_plan_next:
- * @plan: a plan
  * @now_us: monotonic time
  *
  * Returns: (transfer full) (nullable): what is to be done next; to be called after every event, and
@@ -666,8 +657,6 @@ count_came (const Request *request, const Want *want)
 
 /**
  * inf_fetch_plan_look:
- * @plan: a plan
- * @want: a want
  * @ret_movement: (out): how far it is, as of the last time that anything was told; left alone when
  *   the want is over
  *

@@ -4,8 +4,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 /* One of which nothing came and nothing was hashed for so long is given up. */
 #define INF_FETCH_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
 /* How long a source is watched before it is judged, and what it has to bring in a second. */
@@ -97,5 +95,3 @@ gboolean inf_fetch_plan_look (const InfFetchPlan *plan, guint want, InfMovement 
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFetchPlan, inf_fetch_plan_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFetchAction, inf_fetch_action_free)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* Asks a peer whether it has an object: the object's id, and whether, how long and under which name
  * it has it. */
 #define INF_METHOD_FILES_FIND "files.find"
@@ -41,5 +39,3 @@ gboolean inf_file_found_decode (InfFileFound *ret_found, GBytes *bytes, GError *
 GBytes *inf_file_offer_encode (const InfObject *object, const char *name);
 gboolean inf_file_offer_decode (InfObjectId *ret_id, InfFileFound *ret_found, GBytes *bytes,
                                 GError **error);
-
-G_END_DECLS

@@ -92,7 +92,6 @@ inf_file_finder_free (InfFileFinder *finder)
 
 /**
  * inf_file_finder_ask:
- * @finder: a finder
  * @peer: (transfer full): who is asked, now or when earlier ones have answered
  */
 void

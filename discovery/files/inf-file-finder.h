@@ -4,8 +4,6 @@
 #include "discovery/files/inf-transfer.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfFileFinder:
  *
@@ -31,5 +29,3 @@ void inf_file_finder_free (InfFileFinder *finder);
 
 void inf_file_finder_ask (InfFileFinder *finder, InfTransferPeer *peer);
 gboolean inf_file_finder_is_asking (const InfFileFinder *finder);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SERVICE_OBJECTS "infinity-objects"
 #define INF_KIND_FILE_REQUEST 70
 
@@ -18,5 +16,3 @@ gboolean inf_file_id_decode (guint8 kind, InfObjectId *ret_id, GBytes *bytes, GE
 
 GBytes *inf_file_request_encode (const InfObject *objects, guint n_objects);
 GArray *inf_file_request_decode (GBytes *bytes, GError **error);
-
-G_END_DECLS

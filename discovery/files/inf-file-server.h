@@ -4,8 +4,6 @@
 #include "discovery/files/inf-traffic.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfFileServer:
  *
@@ -46,5 +44,3 @@ void inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *off
 gboolean inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id,
                                  const InfObjectId *id);
 gint64 inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id);
-
-G_END_DECLS

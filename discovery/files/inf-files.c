@@ -625,7 +625,6 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
 /**
  * inf_files_fetch_finish:
  * @files: the service
- * @result: what the callback was given
  * @error: #INF_ERROR_CORRUPT when what came is another object, #INF_ERROR_NOT_FOUND,
  *   #INF_ERROR_TOO_LARGE when the disk has no room for it, #INF_ERROR_TIMED_OUT when nothing came
  *   for a minute, #INF_ERROR_CANCELLED, or what link and store say

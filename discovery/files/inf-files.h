@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_FILES (inf_files_get_type ())
 G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
 
@@ -59,5 +57,3 @@ void inf_files_make_resumable (InfFiles *files, guint fetch);
 
 InfTraffic *inf_files_get_traffic (InfFiles *files);
 gint64 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-store-pins.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfIndexedFile:
  * @id: its content
@@ -45,5 +43,3 @@ void inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before,
                             const char *private_dir, InfCopy *copy);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderIndex, inf_folder_index_free)
-
-G_END_DECLS

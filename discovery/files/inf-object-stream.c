@@ -117,7 +117,6 @@ read_data (InfObjectStream *stream, const guint8 **data, gsize *n_bytes)
 
 /**
  * inf_object_stream_read:
- * @stream: a stream
  * @data: (inout): what came from a peer; moved on by what was read of it
  * @n_bytes: (inout): how much is left there
  *

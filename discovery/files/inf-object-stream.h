@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfObjectStreamEvent:
  * @INF_OBJECT_STREAM_MORE: nothing before there are more bytes
@@ -59,5 +57,3 @@ void inf_object_stream_write_head (guint8 ret_head[INF_OBJECT_STREAM_HEAD_BYTES]
 void inf_object_stream_write_missing (guint8 ret_head[INF_OBJECT_STREAM_HEAD_BYTES]);
 void inf_object_stream_write_part (guint8 ret_part[INF_OBJECT_STREAM_PART_BYTES],
                                    guint64 size_bytes, gboolean is_hole);
-
-G_END_DECLS

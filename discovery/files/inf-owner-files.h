@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfOwnerFiles:
  *
@@ -19,7 +17,6 @@ typedef struct _InfOwnerFiles InfOwnerFiles;
  * InfKeptFile:
  * @id: the file's content
  * @name: what it is called
- * @size_bytes: its length
  * @added_unix_us: when it was put here
  * @is_in_folder: whether it is here only as long as a shared folder has it
  */
@@ -58,5 +55,3 @@ gboolean inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, Inf
                                GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfOwnerFiles, inf_owner_files_free)
-
-G_END_DECLS

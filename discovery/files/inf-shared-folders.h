@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-owner-files.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfSharedFolders:
  *
@@ -38,5 +36,3 @@ void inf_shared_folders_look (InfSharedFolders *folders, InfSharingState *ret_st
 void inf_shared_folders_set_async (InfSharedFolders *folders, const char *path, gboolean is_shared,
                                    GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_shared_folders_set_finish (GAsyncResult *result, GError **error);
-
-G_END_DECLS

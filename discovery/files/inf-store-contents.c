@@ -58,7 +58,6 @@ inf_store_tell (InfStore *store, const InfObjectId *id, gboolean is_here)
 
 /**
  * inf_store_set_changed:
- * @store: a store
  * @changed: (nullable): called in the main context when an object came or went, instead of who was
  *   before
  * @user_data: for @changed
@@ -83,7 +82,6 @@ count_pins (InfStore *store, const InfObjectId *id)
 
 /**
  * inf_store_look:
- * @store: a store
  * @id: an object
  * @ret_object: (out): what there is to say of it; left alone when it is not here
  *
@@ -132,7 +130,6 @@ list_ids (InfStore *store)
 
 /**
  * inf_store_list:
- * @store: a store
  *
  * Returns: (transfer full) (element-type InfStoreObject): all objects, in no order
  */
@@ -151,7 +148,6 @@ inf_store_list (InfStore *store)
 
 /**
  * inf_store_remove_unneeded:
- * @store: a store
  * @id: an object
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_REFUSED when somebody needs it
  *
@@ -280,7 +276,6 @@ name_without_replacing (const char *temporary, const char *path)
 
 /**
  * inf_store_begin_sending:
- * @store: a store
  * @id: an object, whole or still coming; borrowed until inf_store_end_sending() gets this pointer
  *
  * Comes before its file is opened for a peer. The object can still be removed, but not moved out:
@@ -311,7 +306,6 @@ has_one_pin_locked (InfStore *store, const InfObjectId *id)
 
 /**
  * inf_store_move_out:
- * @store: a store
  * @id: an object that the caller has pinned once, and still has to let go of
  * @path: a new name on the store's file system
  * @patience_us: how long to block for peers that it is being sent to
@@ -362,7 +356,6 @@ copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCop
 
 /**
  * inf_store_save:
- * @store: a store
  * @id: an object
  * @path: where a copy goes; an absolute path
  * @copy: (nullable): told how far it is

@@ -3,8 +3,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfStorePins:
  *
@@ -24,5 +22,3 @@ void inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id);
 gboolean inf_store_is_granted (InfStore *store, const InfObjectId *id, const InfPeerId *peer_id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStorePins, inf_store_pins_free)
-
-G_END_DECLS

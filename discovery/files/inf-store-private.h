@@ -4,8 +4,6 @@
 
 #include <sys/stat.h>
 
-G_BEGIN_DECLS
-
 struct _InfStore
 {
   gatomicrefcount ref_count;
@@ -27,5 +25,3 @@ gboolean inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64
 char *inf_store_set_aside_locked (InfStore *store, const InfObjectId *id);
 void inf_store_remove_aside (char *path);
 void inf_store_tell (InfStore *store, const InfObjectId *id, gboolean is_here);
-
-G_END_DECLS

@@ -130,7 +130,6 @@ inf_store_unref (InfStore *store)
 
 /**
  * inf_store_get_path:
- * @store: a store
  * @id: an object
  *
  * Returns: (transfer full): where the object lies, or would
@@ -154,7 +153,6 @@ make_temporary_path (InfStore *store)
 
 /**
  * inf_store_has_room:
- * @store: a store
  * @size_bytes: a file's length
  * @data_bytes: how much of it is no hole
  * @error: #INF_ERROR_TOO_LARGE, with the numbers
@@ -193,7 +191,6 @@ inf_store_has_room (InfStore *store, guint64 size_bytes, guint64 data_bytes, GEr
 
 /**
  * inf_store_create_temporary:
- * @store: a store
  * @ret_path: (out) (transfer full): its name
  * @error: #INF_ERROR_FAILED
  *
@@ -215,7 +212,6 @@ inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
 
 /**
  * inf_store_discard:
- * @store: a store
  * @path: (transfer full): what inf_store_create_temporary() gave
  */
 void
@@ -280,7 +276,6 @@ inf_store_is_current (const char *path, const struct stat *file)
 
 /**
  * inf_store_adopt:
- * @store: a store
  * @path: (transfer full): what inf_store_create_temporary() gave, written to its end
  * @id: the hash of its content, which the caller has verified
  * @list: (nullable): its chunk list
@@ -330,7 +325,6 @@ pin_locked (InfStore *store, const InfObjectId *id)
 
 /**
  * inf_store_pin:
- * @store: a store
  * @id: an object, here already or about to be fetched
  *
  * Keeps it until as many calls of inf_store_unpin().
@@ -391,7 +385,6 @@ inf_store_remove_aside (char *path)
 
 /**
  * inf_store_unpin:
- * @store: a store
  * @id: an object that was pinned
  *
  * Removes the object when nobody needs it any more.
@@ -441,7 +434,6 @@ remove_unneeded_in_thread (gpointer data)
 
 /**
  * inf_store_unpin_all:
- * @store: a store
  * @ids: (element-type InfObjectId) (transfer full): objects that were pinned
  *
  * As inf_store_unpin(), of thousands perhaps: they are gone a moment later, as a thread removes
@@ -527,7 +519,6 @@ inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
 
 /**
  * inf_store_add_reference:
- * @store: a store
  * @path: the absolute path of a regular file, without links
  * @copy: (nullable): told how far it is
  * @ret_id: (out): the object, pinned for the caller; left alone on failure
@@ -565,7 +556,6 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
 
 /**
  * inf_store_add_linked:
- * @store: a store
  * @fd: a regular file to which nobody writes any more; it may lose its mode
  * @copy: (nullable): told how far it is
  * @ret_id: (out): the object; left alone on failure
@@ -590,7 +580,6 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
 
 /**
  * inf_store_add_bytes:
- * @store: a store
  * @bytes: not many: they are hashed at once
  * @ret_id: (out): the object; left alone on failure
  * @error: #INF_ERROR_FAILED, or a #GFileError
@@ -616,7 +605,6 @@ inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError
 
 /**
  * inf_store_add_file:
- * @store: a store
  * @path: a regular file
  * @copy: (nullable): told how far it is
  * @ret_id: (out): the object; left alone on failure
@@ -655,7 +643,6 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
 
 /**
  * inf_store_has:
- * @store: a store
  * @id: an object
  *
  * Returns: whether it is here, whole
@@ -782,7 +769,6 @@ inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **err
 
 /**
  * inf_store_open_unchecked:
- * @store: a store
  * @id: an object
  * @ret_size_bytes: (out): its length; left alone on failure
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
@@ -814,7 +800,6 @@ inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_s
 
 /**
  * inf_store_open_object:
- * @store: a store
  * @id: an object
  * @ret_size_bytes: (out): its length; left alone on failure
  * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_CORRUPT when it was damaged; #INF_ERROR_FAILED
@@ -854,7 +839,6 @@ sync_path (const char *path, int flags)
 
 /**
  * inf_store_make_lasting:
- * @store: a store
  * @id: an object that is to be here after a restart, and is pinned meanwhile
  * @error: #INF_ERROR_FAILED
  *

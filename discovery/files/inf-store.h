@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfObjectId:
  * @bytes: the SHA-256 of the object's content
@@ -19,7 +17,6 @@ typedef struct
 /**
  * InfObject:
  * @id: an object
- * @size_bytes: its length
  *
  * What whoever wants an object has been told of it.
  */
@@ -38,7 +35,6 @@ typedef struct _InfStore InfStore;
 /**
  * InfStoreObject:
  * @id: the object
- * @size_bytes: its length
  * @came_unix_us: when it came here
  * @n_pins: how many need it now
  */
@@ -111,5 +107,3 @@ int inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_
 char *inf_store_get_path (InfStore *store, const InfObjectId *id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStore, inf_store_unref)
-
-G_END_DECLS

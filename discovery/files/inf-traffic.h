@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfTraffic:
  *
@@ -45,5 +43,3 @@ guint64 inf_traffic_get_month_bytes (InfTraffic *traffic);
 gboolean inf_traffic_check_month (InfTraffic *traffic, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTraffic, inf_traffic_unref)
-
-G_END_DECLS

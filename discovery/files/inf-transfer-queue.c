@@ -559,7 +559,6 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
 
 /**
  * inf_transfer_queue_begin:
- * @transfers: transfers
  * @object: what to fetch
  * @name: what to call it; "" for what the peer that has it does
  * @to: (nullable): an absolute path to save it to as well
@@ -588,7 +587,6 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
 
 /**
  * inf_transfer_queue_suggest:
- * @transfers: transfers
  * @id: one that has just begun
  * @peer: (transfer full): who is said to have the file; all the others are asked only when none of
  *   those gives it
@@ -607,7 +605,6 @@ inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPe
 
 /**
  * inf_transfer_queue_cancel:
- * @transfers: transfers
  * @id: one of them
  * @error: #INF_ERROR_NOT_FOUND when it has ended, or never was
  *
@@ -636,7 +633,6 @@ inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error
 
 /**
  * inf_transfer_queue_list:
- * @transfers: transfers
  *
  * Returns: (transfer container) (element-type InfTransfer): those under way and the last that have
  *   ended, the newest first; valid until the next change
@@ -738,7 +734,6 @@ on_offered (InfLinkCall *call, gpointer user_data)
 
 /**
  * inf_transfer_queue_accept:
- * @transfers: transfers
  * @id: one that is offered
  * @to: the absolute path that it is saved to, or a folder for it
  * @error: #INF_ERROR_NOT_FOUND, and as of inf_transfer_queue_begin()
@@ -793,7 +788,6 @@ inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles 
 
 /**
  * inf_transfer_queue_close:
- * @transfers: transfers
  * @why: for people
  *
  * There is no network any more: what is under way ends.

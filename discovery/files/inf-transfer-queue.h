@@ -4,8 +4,6 @@
 #include "discovery/files/inf-owner-files.h"
 #include "discovery/files/inf-transfer.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfTransferQueuePeers:
  *
@@ -41,5 +39,3 @@ gboolean inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const
                                     GError **error);
 gboolean inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error);
 GPtrArray *inf_transfer_queue_list (InfTransferQueue *transfers);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/link/inf-endpoint.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfTransferState:
  * @INF_TRANSFER_OFFERED: a peer wants to send it, and this node's owner has not answered
@@ -76,5 +74,3 @@ void inf_transfer_peer_free (InfTransferPeer *peer);
 const char *inf_transfer_state_to_text (InfTransferState state);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTransferPeer, inf_transfer_peer_free)
-
-G_END_DECLS

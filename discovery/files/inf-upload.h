@@ -3,8 +3,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/files/inf-traffic.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfUpload:
  *
@@ -18,5 +16,3 @@ void inf_upload_unref (InfUpload *upload);
 
 gboolean inf_upload_is_over (InfUpload *upload);
 gint64 inf_upload_get_moved_us (InfUpload *upload);
-
-G_END_DECLS

@@ -109,9 +109,7 @@ receive (InfGossipCore *core, const guint8 *data, gsize size_bytes, const InfAdd
 
 /**
  * inf_gossip_core_receive:
- * @core: a core
  * @data: (array length=size_bytes): a datagram, from anyone
- * @size_bytes: its length
  * @from: where it came from
  * @now_us: the time
  *
@@ -128,10 +126,8 @@ inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize size_byt
 
 /**
  * inf_gossip_core_receive_carried:
- * @core: a core
  * @data: (array length=size_bytes): what came over a link; sealed like a datagram, and perhaps
  *   longer
- * @size_bytes: its length
  * @peer: who is at the other end of that link
  * @now_us: the time
  */
@@ -159,7 +155,6 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
 
 /**
  * inf_gossip_core_seal_multicast:
- * @core: a core
  * @to: (element-type InfPeerId): members; those that are not known get nothing
  * @message: a search
  *
@@ -203,7 +198,6 @@ seal (InfGossipCore *core, InfSwimAction *action)
 
 /**
  * inf_gossip_core_next_action:
- * @core: a core
  *
  * Returns: (transfer full) (nullable): what to do next, its payload the sealed datagram
  */

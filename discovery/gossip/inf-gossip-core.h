@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGossipCore:
  *
@@ -31,5 +29,3 @@ GBytes *inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, G
 InfSwimAction *inf_gossip_core_next_action (InfGossipCore *core);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipCore, inf_gossip_core_free)
-
-G_END_DECLS

@@ -68,7 +68,6 @@ set_array (GArray **array, GArray *value)
 
 /**
  * inf_gossip_memory_begin:
- * @memory: a memory
  * @now_unix_us: the calendar's time
  * @error: #INF_ERROR_FAILED
  *
@@ -120,7 +119,6 @@ inf_gossip_memory_get_session (const InfGossipMemory *memory)
 
 /**
  * inf_gossip_memory_add_seed:
- * @memory: a memory
  * @seed: where a member may be found
  *
  * Keeps @seed from the next inf_gossip_memory_save() on; of too many, the oldest is forgotten.
@@ -187,7 +185,6 @@ inf_gossip_memory_recall (InfGossipMemory *memory, InfGossipCore *core, gint64 n
 
 /**
  * inf_gossip_memory_is_due:
- * @memory: a memory
  * @core: this run's, whose incarnation has grown
  *
  * Returns: whether that has to be written down before long

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGossipMemory:
  *
@@ -29,5 +27,3 @@ void inf_gossip_memory_save_behind (InfGossipMemory *memory, InfGossipCore *core
 gboolean inf_gossip_memory_save (InfGossipMemory *memory, InfGossipCore *core, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipMemory, inf_gossip_memory_free)
-
-G_END_DECLS

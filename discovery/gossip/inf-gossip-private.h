@@ -7,8 +7,6 @@
 #include "discovery/gossip/socket/inf-interface-watch.h"
 #include "discovery/gossip/socket/inf-tcp-prober.h"
 
-G_BEGIN_DECLS
-
 struct _InfGossip
 {
   GObject parent_instance;
@@ -46,5 +44,3 @@ void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address,
                             InfSwimTcpProbe tcp_probe, gpointer data);
-
-G_END_DECLS

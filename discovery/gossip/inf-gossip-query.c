@@ -6,7 +6,6 @@
 
 /**
  * inf_gossip_get_port:
- * @self: a gossip
  *
  * Returns: the UDP port in use, after the start; before it the one that was asked for
  */
@@ -18,7 +17,6 @@ inf_gossip_get_port (InfGossip *self)
 
 /**
  * inf_gossip_get_self_id:
- * @self: a gossip
  *
  * Returns: (transfer none): this node's id
  */
@@ -30,7 +28,6 @@ inf_gossip_get_self_id (InfGossip *self)
 
 /**
  * inf_gossip_get_sent_bytes:
- * @self: a gossip
  *
  * Returns: how many bytes of datagrams were sent since the start
  */
@@ -42,7 +39,6 @@ inf_gossip_get_sent_bytes (InfGossip *self)
 
 /**
  * inf_gossip_dup_own_addresses:
- * @self: a gossip
  *
  * Returns: (transfer full) (array zero-terminated=1): where this node is reached, "ip:port",
  *   likeliest first: for invites
@@ -65,7 +61,6 @@ inf_gossip_dup_own_addresses (InfGossip *self)
 
 /**
  * inf_gossip_count_others:
- * @self: a gossip
  *
  * Returns: how many other members are alive
  */
@@ -89,7 +84,6 @@ inf_gossip_hears_others (InfGossip *self)
 
 /**
  * inf_gossip_list:
- * @self: a gossip
  *
  * Returns: (transfer full) (element-type InfPeerInfo): everybody it knows, this node among them,
  * the dead and the departed of the last day too; empty while it is not started
@@ -112,7 +106,6 @@ inf_gossip_list (InfGossip *self)
 
 /**
  * inf_gossip_lookup:
- * @self: a gossip
  * @id: a peer
  *
  * Returns: (transfer full) (nullable): what is known of it

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_GOSSIP_STATE_MAX_PEERS 64
 #define INF_GOSSIP_STATE_MAX_SEEDS 64
 
@@ -64,5 +62,3 @@ gboolean inf_gossip_state_save (const InfGossipState *state, const char *state_d
 void inf_gossip_state_clear (InfGossipState *state);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfGossipState, inf_gossip_state_clear)
-
-G_END_DECLS

@@ -392,7 +392,6 @@ inf_gossip_set_carrier (InfGossip *self, InfGossipCarryFunc carry_func, gpointer
 
 /**
  * inf_gossip_receive_carried:
- * @self: a gossip
  * @peer: who is at the other end of the link
  * @datagram: what came over it
  */
@@ -411,7 +410,6 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
 
 /**
  * inf_gossip_set_listener:
- * @self: a gossip
  * @listener: (nullable): hears what members send with inf_gossip_send() and inf_gossip_multicast()
  * @data: for @listener
  */
@@ -424,7 +422,6 @@ inf_gossip_set_listener (InfGossip *self, InfGossipMessageFunc listener, gpointe
 
 /**
  * inf_gossip_send:
- * @self: a gossip
  * @to: a member
  * @message: of a kind that is not gossip's own; goes over a link where it is longer than
  *   %INF_PAYLOAD_MAX_SIZE_BYTES, and is lost beyond %INF_CARRIED_MAX_SIZE_BYTES
@@ -443,7 +440,6 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
 
 /**
  * inf_gossip_multicast:
- * @self: a gossip
  * @to: (element-type InfPeerId): members
  * @message: a search
  *
@@ -465,7 +461,6 @@ inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
 
 /**
  * inf_gossip_set_supernode:
- * @self: a gossip
  * @supernode: whether this node keeps a registry for others
  */
 void
@@ -481,7 +476,6 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode)
 
 /**
  * inf_gossip_set_away:
- * @self: a gossip
  * @until_unix_us: when this node means to be back, 0 when it is
  *
  * Tells the others that they needn't look for this node before then.
@@ -497,7 +491,6 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
 
 /**
  * inf_gossip_leave:
- * @self: a gossip
  *
  * Says goodbye to everyone; inf_gossip_stop() should follow.
  */
@@ -512,7 +505,6 @@ inf_gossip_leave (InfGossip *self)
 
 /**
  * inf_gossip_stop:
- * @self: a gossip
  *
  * Closes the sockets; nobody is known any more. Without inf_gossip_leave() before it, others find
  * this node dead.
@@ -534,7 +526,6 @@ inf_gossip_stop (InfGossip *self)
 
 /**
  * inf_gossip_set_self:
- * @self: a gossip
  * @capacity: what this node can do now; its fields from @cores to @offers count, the others are
  *   ignored. Copied.
  *
@@ -575,7 +566,6 @@ add_seed (InfGossip *self, const char *address, gboolean is_typed, GError **erro
 
 /**
  * inf_gossip_add_address:
- * @self: a gossip
  * @address: where a member may be found, as somebody typed it: "ip:port", "[ip]:port", or without a
  *   port for the default
  * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
@@ -591,7 +581,6 @@ inf_gossip_add_address (InfGossip *self, const char *address, GError **error)
 
 /**
  * inf_gossip_add_invited_address:
- * @self: a gossip
  * @address: as for inf_gossip_add_address(), from the invite that brought this node into its grid
  * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
@@ -605,7 +594,6 @@ inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **e
 
 /**
  * inf_gossip_publish_revocations:
- * @self: a gossip
  *
  * Call it after inf_membership_revoke(): the removed peer is dropped here, and the others are told.
  */

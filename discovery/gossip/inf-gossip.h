@@ -5,8 +5,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_GOSSIP (inf_gossip_get_type ())
 G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
 
@@ -33,7 +31,6 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
  * @peer: whom it is for
  * @addresses: (array zero-terminated=1): where its links' port may be, likeliest first
  * @datagram: sealed already
- * @data: as given
  *
  * Brings a datagram to a peer over its link, or loses it. Never blocks, and does not call gossip
  * before it has returned.
@@ -46,7 +43,6 @@ typedef void (*InfGossipCarryFunc) (const InfPeerId *peer, const char *const *ad
  * @from: a member; proved
  * @message: what it says, of a kind that is listed in inf-gossip-kinds.h as not gossip's own; not
  * to be trusted
- * @data: as given
  */
 typedef void (*InfGossipMessageFunc) (const InfPeerId *from, GBytes *message, gpointer data);
 
@@ -80,5 +76,3 @@ void inf_gossip_publish_revocations (InfGossip *gossip);
 
 void inf_gossip_send (InfGossip *gossip, const InfPeerId *to, GBytes *message);
 void inf_gossip_multicast (InfGossip *gossip, const GArray *to, GBytes *message);
-
-G_END_DECLS

@@ -110,7 +110,6 @@ inf_certificate_unref (InfCertificate *certificate)
 
 /**
  * inf_certificate_is_unshared:
- * @certificate: a certificate
  *
  * Returns: whether the caller's is the only reference
  */
@@ -122,7 +121,6 @@ inf_certificate_is_unshared (const InfCertificate *certificate)
 
 /**
  * inf_certificate_get_bytes:
- * @certificate: a certificate
  *
  * Returns: (transfer none): the bytes that were signed and that travel
  */

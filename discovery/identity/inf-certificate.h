@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_CERTIFICATE_MAX_SIZE_BYTES 512
 
 /**
@@ -75,5 +73,3 @@ gboolean inf_certificate_verify (const InfCertificate *certificate, const InfGri
                                  gint64 now_unix_us, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCertificate, inf_certificate_unref)
-
-G_END_DECLS

@@ -37,7 +37,6 @@ typedef struct
 /**
  * inf_enrolment_request_new:
  * @keypair: the joiner's key pair
- * @invite: the invite
  * @node_name: what the joiner wants to be called
  * @error: #INF_ERROR_INVALID for a name that can't be used
  *

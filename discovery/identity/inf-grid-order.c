@@ -14,7 +14,6 @@
 
 /**
  * inf_grid_order_encode:
- * @order: an order
  *
  * Returns: (transfer full): the order as it travels; the link proves who sent it
  */

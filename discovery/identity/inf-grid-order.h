@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGridOrderVerb:
  * @INF_GRID_ORDER_INVITE: make an invite; for the founder and inviters
@@ -52,5 +50,3 @@ GBytes *inf_grid_order_carry_out (const InfGridOrder *order, const InfPeerId *se
                                   InfMembership *membership, InfInviteBook *book,
                                   const char *const *addresses, gint64 now_unix_us, GError **error);
 GVariant *inf_grid_order_decode_reply (InfGridOrderVerb verb, GBytes *bytes, GError **error);
-
-G_END_DECLS

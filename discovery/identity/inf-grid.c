@@ -142,7 +142,6 @@ inf_grid_get_founder (const InfGrid *grid)
 
 /**
  * inf_grid_get_key:
- * @grid: a grid
  *
  * Returns: (transfer none) (array fixed-size=32): the secret that members share
  */
@@ -154,7 +153,6 @@ inf_grid_get_key (const InfGrid *grid)
 
 /**
  * inf_grid_to_variant:
- * @grid: a grid
  *
  * Returns: (transfer floating): everything about @grid, its secret too: for members and their disks
  */

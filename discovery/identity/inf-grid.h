@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_GRID_ID_SIZE_BYTES 32
 #define INF_GRID_KEY_SIZE_BYTES 32
 
@@ -45,5 +43,3 @@ gboolean inf_grid_id_from_variant (GVariant *value, InfGridId *ret_id);
 #define INF_GRID_VARIANT_TYPE "(aysayay)"
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGrid, inf_grid_unref)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfIdentityFile:
  * @name: what the owner calls the node; "" when it was never said
@@ -33,5 +31,3 @@ InfIdentityFile *inf_identity_file_load (const char *path, GError **error);
 gboolean inf_identity_file_save (const InfIdentityFile *file, const char *path, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfIdentityFile, inf_identity_file_free)
-
-G_END_DECLS

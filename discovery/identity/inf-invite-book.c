@@ -153,7 +153,6 @@ inf_invite_book_load (const char *state_dir, GError **error)
 
 /**
  * inf_invite_book_to_bytes:
- * @book: a book
  *
  * Returns: (transfer full): the book as it is kept on disk
  */
@@ -179,7 +178,6 @@ inf_invite_book_to_bytes (const InfInviteBook *book)
 
 /**
  * inf_invite_book_save:
- * @book: a book
  * @state_dir: a node's state directory
  * @error: #INF_ERROR_FAILED
  *
@@ -234,7 +232,6 @@ find (InfInviteBook *book, const guint8 *secret, const InfPeerId *subject)
 
 /**
  * inf_invite_book_create:
- * @book: a book
  * @secret: fresh random bytes
  * @now_unix_us: the time
  * @terms: what it is good for
@@ -275,7 +272,6 @@ inf_invite_book_create (InfInviteBook *book, const guint8 secret[INF_INVITE_SECR
 
 /**
  * inf_invite_book_check:
- * @book: a book
  * @secret: a secret, from anyone
  * @subject: (nullable): who wants to spend it; the one who spent it already may ask again, since
  *   the reply may have been lost
@@ -317,7 +313,6 @@ inf_invite_book_check (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRE
 
 /**
  * inf_invite_book_check_text:
- * @book: a book
  * @secret_text: what inf_invite_get_secret_text() gives, from anyone
  * @now_unix_us: the time
  * @error: as inf_invite_book_check()
@@ -344,7 +339,6 @@ inf_invite_book_check_text (InfInviteBook *book, const char *secret_text, gint64
 
 /**
  * inf_invite_book_get_certificate:
- * @book: a book
  * @secret: a secret, from anyone
  * @subject: who asks
  *
@@ -364,7 +358,6 @@ inf_invite_book_get_certificate (InfInviteBook *book,
 
 /**
  * inf_invite_book_gives_grant:
- * @book: a book
  * @secret: a secret that inf_invite_book_check() just let pass
  *
  * Returns: whether who joins by it gets the grid's welcome grant
@@ -379,7 +372,6 @@ inf_invite_book_gives_grant (InfInviteBook *book, const guint8 secret[INF_INVITE
 
 /**
  * inf_invite_book_spend:
- * @book: a book
  * @secret: a secret that inf_invite_book_check() just let pass
  * @subject: who spends it
  * @certificate: what it is spent on
@@ -400,7 +392,6 @@ inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRE
 
 /**
  * inf_invite_book_withdraw:
- * @book: a book
  * @inviter: (nullable): whose invites expire now; %NULL for everybody's
  * @now_unix_us: the time
  *

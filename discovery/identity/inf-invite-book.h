@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_INVITE_BOOK_MAX_ENTRIES 4096
 
 /**
@@ -60,5 +58,3 @@ void inf_invite_book_spend (InfInviteBook *book, const guint8 secret[INF_INVITE_
 guint inf_invite_book_withdraw (InfInviteBook *book, const InfPeerId *inviter, gint64 now_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteBook, inf_invite_book_free)
-
-G_END_DECLS

@@ -74,7 +74,6 @@ inf_invite_free (InfInvite *invite)
 
 /**
  * inf_invite_to_text:
- * @invite: an invite
  *
  * Returns: (transfer full): the token that people pass on, "infinity:…"; it holds the secret
  */
@@ -203,7 +202,6 @@ inf_invite_get_grid_name (const InfInvite *invite)
 
 /**
  * inf_invite_get_issuer:
- * @invite: an invite
  *
  * Returns: (transfer none): the key that the node at the invite's addresses must prove to have
  */
@@ -215,7 +213,6 @@ inf_invite_get_issuer (const InfInvite *invite)
 
 /**
  * inf_invite_get_addresses:
- * @invite: an invite
  *
  * Returns: (transfer none) (array zero-terminated=1): "ip:port", likeliest first
  */
@@ -227,7 +224,6 @@ inf_invite_get_addresses (const InfInvite *invite)
 
 /**
  * inf_invite_get_secret:
- * @invite: an invite
  *
  * Returns: (transfer none) (array fixed-size=16): the secret
  */
@@ -239,7 +235,6 @@ inf_invite_get_secret (const InfInvite *invite)
 
 /**
  * inf_invite_get_secret_text:
- * @invite: an invite
  *
  * Returns: (transfer full): the secret as base32, for where a password must be text; see
  *   inf_invite_book_check_text()
@@ -258,7 +253,6 @@ inf_invite_get_expires_unix_us (const InfInvite *invite)
 
 /**
  * inf_invite_check_expiry:
- * @invite: an invite
  * @now_unix_us: the time here, which may differ from the issuer's: the issuer's decision counts
  * @error: #INF_ERROR_EXPIRED
  *

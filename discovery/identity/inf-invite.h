@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_INVITE_SECRET_SIZE_BYTES 16
 #define INF_INVITE_MAX_ADDRESSES 8
 #define INF_INVITE_PREFIX "infinity:"
@@ -37,5 +35,3 @@ gint64 inf_invite_get_expires_unix_us (const InfInvite *invite);
 gboolean inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInvite, inf_invite_free)
-
-G_END_DECLS

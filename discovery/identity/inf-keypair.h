@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SEED_SIZE_BYTES 32
 #define INF_SIGNATURE_SIZE_BYTES 64
 
@@ -29,5 +27,3 @@ gboolean inf_public_key_verify (const InfPublicKey *key, const char *context, co
                                 gsize signature_size_bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfKeypair, inf_keypair_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLockout:
  * @failures: wrong passphrases in a row
@@ -24,5 +22,3 @@ void inf_lockout_fail (InfLockout *lockout, gint64 now_unix_us);
 
 gboolean inf_lockout_load (InfLockout *lockout, const char *state_dir, GError **error);
 gboolean inf_lockout_save (const InfLockout *lockout, const char *state_dir, GError **error);
-
-G_END_DECLS

@@ -116,7 +116,6 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 
 /**
  * inf_membership_save:
- * @membership: a membership
  * @state_dir: a node's state directory
  * @error: #INF_ERROR_FAILED
  *

@@ -2,8 +2,6 @@
 
 #include "discovery/identity/inf-membership.h"
 
-G_BEGIN_DECLS
-
 struct _InfMembership
 {
   gatomicrefcount ref_count;
@@ -18,5 +16,3 @@ struct _InfMembership
 };
 
 InfMembership *inf_membership_new (InfKeypair *keypair, InfGrid *grid);
-
-G_END_DECLS

@@ -82,7 +82,6 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
 /**
  * inf_membership_join:
  * @keypair: this node's key pair
- * @grid: the grid
  * @certificate: this node's certificate, from anyone
  * @revocations: (nullable): the founder's list, from anyone
  * @now_unix_us: the time
@@ -140,7 +139,6 @@ inf_membership_get_keypair (const InfMembership *membership)
 
 /**
  * inf_membership_get_certificate:
- * @membership: a membership
  *
  * Returns: (transfer none): this node's own certificate
  */
@@ -152,7 +150,6 @@ inf_membership_get_certificate (const InfMembership *membership)
 
 /**
  * inf_membership_get_revocations:
- * @membership: a membership
  *
  * Returns: (transfer none) (nullable): the founder's list, %NULL while nobody was removed
  */

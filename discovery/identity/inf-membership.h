@@ -8,8 +8,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfIssued:
  * @serial: the certificate's number
@@ -76,5 +74,3 @@ gboolean inf_membership_update_revocations (InfMembership *membership, GBytes *r
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfIssued, inf_issued_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMembership, inf_membership_unref)
-
-G_END_DECLS

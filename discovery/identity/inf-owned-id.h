@@ -2,11 +2,7 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 #define INF_OWNED_ID_SIZE_BYTES 16
 
 void inf_owned_id_draw (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES]);
 gboolean inf_owned_id_is_of (const guint8 id[INF_OWNED_ID_SIZE_BYTES], const InfPeerId *owner);
-
-G_END_DECLS

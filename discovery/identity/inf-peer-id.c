@@ -41,7 +41,6 @@ inf_peer_id_compare (gconstpointer a, gconstpointer b)
 
 /**
  * inf_peer_id_copy:
- * @id: an id
  *
  * Returns: (transfer full): a copy, freed with g_free()
  */
@@ -53,7 +52,6 @@ inf_peer_id_copy (const InfPeerId *id)
 
 /**
  * inf_peer_id_to_text:
- * @id: an id
  *
  * Returns: (transfer full): 52 characters of base32, as they are stored and sent
  */
@@ -65,7 +63,6 @@ inf_peer_id_to_text (const InfPeerId *id)
 
 /**
  * inf_peer_id_to_short:
- * @id: an id
  *
  * Returns: (transfer full): the beginning of the id for people, "k4xm-2f7q" for example
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PUBLIC_KEY_SIZE_BYTES 32
 #define INF_PEER_ID_SIZE_BYTES 32
 
@@ -40,5 +38,3 @@ GVariant *inf_peer_id_to_variant (const InfPeerId *id);
 
 gboolean inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key);
 GVariant *inf_public_key_to_variant (const InfPublicKey *key);
-
-G_END_DECLS

@@ -47,7 +47,6 @@ compare_serials (gconstpointer a, gconstpointer b)
  * inf_revocations_add:
  * @revocations: (nullable): the list so far
  * @founder: the founder's key pair
- * @grid: the grid
  * @serial: the certificate that holds no longer
  * @error: #INF_ERROR_TOO_LARGE where %INF_REVOCATIONS_MAX are listed already
  *

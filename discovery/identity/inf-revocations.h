@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_REVOCATIONS_MAX 1000
 
 /**
@@ -27,5 +25,3 @@ guint64 inf_revocations_get_version (const InfRevocations *revocations);
 gboolean inf_revocations_contains (const InfRevocations *revocations, guint64 serial);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRevocations, inf_revocations_unref)
-
-G_END_DECLS

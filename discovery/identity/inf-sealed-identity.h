@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PASSPHRASE_MIN_BYTES 8
 #define INF_PASSPHRASE_MAX_BYTES 1024
 /* What an export may hold besides the key: a grid and an account. */
@@ -40,5 +38,3 @@ void inf_passphrase_free (char *passphrase);
 void inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSealedIdentity, inf_sealed_identity_unref)
-
-G_END_DECLS

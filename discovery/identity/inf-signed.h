@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 GBytes *inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair,
                         GVariant *body);
 GVariant *inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type,
@@ -13,5 +11,3 @@ GVariant *inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type
 GVariant *inf_signed_reopen (GBytes *bytes, const GVariantType *type);
 gboolean inf_signed_verify (GBytes *bytes, guint8 kind, const char *context,
                             const InfPublicKey *key);
-
-G_END_DECLS

@@ -51,7 +51,6 @@ inf_endpoint_get_peer_id (const InfEndpoint *endpoint)
 
 /**
  * inf_endpoint_get_addresses:
- * @endpoint: an endpoint
  *
  * Returns: (transfer none) (array zero-terminated=1): its addresses, as given
  */

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEndpoint:
  *
@@ -22,5 +20,3 @@ const InfPeerId *inf_endpoint_get_peer_id (const InfEndpoint *endpoint);
 const char *const *inf_endpoint_get_addresses (const InfEndpoint *endpoint);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfEndpoint, inf_endpoint_unref)
-
-G_END_DECLS

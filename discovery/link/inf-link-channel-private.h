@@ -2,8 +2,6 @@
 
 #include "discovery/link/inf-link-channel.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfLinkChannelEnd:
  * @attach: what an opening end without descriptors is connected to
@@ -27,5 +25,3 @@ typedef struct
 
 InfLinkChannel *inf_link_channel_new (const InfLinkChannelEnd *funcs, gpointer end);
 void inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status);
-
-G_END_DECLS

@@ -113,7 +113,6 @@ inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status)
 
 /**
  * inf_link_channel_close:
- * @channel: a channel
  *
  * Aborts it: what has not been sent is lost, and sockets at both ends are reset. `closed` follows.
  */

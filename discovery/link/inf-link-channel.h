@@ -4,8 +4,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LINK_CHANNEL (inf_link_channel_get_type ())
 G_DECLARE_FINAL_TYPE (InfLinkChannel, inf_link_channel, INF, LINK_CHANNEL, GObject)
 
@@ -29,5 +27,3 @@ void inf_link_channel_close (InfLinkChannel *channel);
 gboolean inf_link_channel_is_closed (InfLinkChannel *channel);
 guint64 inf_link_channel_get_sent_bytes (InfLinkChannel *channel);
 guint64 inf_link_channel_get_received_bytes (InfLinkChannel *channel);
-
-G_END_DECLS

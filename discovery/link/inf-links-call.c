@@ -51,7 +51,6 @@ call_new (GBytes *request, const InfPublicKey *key)
 
 /**
  * inf_links_save_first:
- * @links: some links
  * @prefix: how names of methods begin
  *
  * Calls of these methods, and what they are answered, leave this node once the disk has all that
@@ -107,10 +106,8 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 
 /**
  * inf_links_take_call:
- * @links: some links
  * @session: where it came from
  * @exchange: (transfer full): the called end
- * @request: its request
  */
 void
 inf_links_take_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
@@ -141,7 +138,6 @@ inf_links_abandon_call (InfLinkExchange *exchange)
 
 /**
  * inf_link_call_get_peer_id:
- * @call: a call
  *
  * Returns: (transfer none): the caller; all zero for one that enrols, who has proved no key
  */
@@ -159,7 +155,6 @@ inf_link_call_get_public_key (InfLinkCall *call)
 
 /**
  * inf_link_call_get_request:
- * @call: a call
  *
  * Returns: (transfer none): the request, from anyone who may call the method
  */
@@ -355,7 +350,6 @@ on_request_saved (gboolean is_saved, gpointer user_data)
 
 /**
  * inf_links_call_async:
- * @links: some links
  * @endpoint: whom to ask; this node itself is asked without a link
  * @method: what
  * @request: (nullable): at most 4 MiB
@@ -382,8 +376,6 @@ inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method
 
 /**
  * inf_links_call_finish:
- * @links: some links
- * @result: what the callback got
  * @error: #INF_ERROR_TIMED_OUT, #INF_ERROR_CANCELLED, #INF_ERROR_UNREACHABLE, #INF_ERROR_TOO_LARGE,
  *   #INF_ERROR_DENIED, #INF_ERROR_NOT_FOUND for a method that the peer has not, or what its handler
  *   gave
@@ -398,11 +390,9 @@ inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error)
 
 /**
  * inf_links_enrol_async:
- * @links: some links
  * @endpoint: the invite's issuer
  * @secret: the invite's secret
  * @method: a method for enrolment
- * @request: its request
  * @timeout_ms: how long it may take
  * @cancellable: (nullable): ends it
  * @callback: gets the result
@@ -424,8 +414,6 @@ inf_links_enrol_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, c
 
 /**
  * inf_links_enrol_finish:
- * @links: some links
- * @result: what the callback got
  * @error: as inf_links_call_finish(); #INF_ERROR_DENIED also for a secret that is unknown, spent or
  *   expired
  *

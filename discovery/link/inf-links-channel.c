@@ -137,7 +137,6 @@ dispatch (InfLinks *links, const char *name, InfLinkIncoming *incoming)
 
 /**
  * inf_links_take_channel:
- * @links: some links
  * @session: where it came from
  * @port: (transfer full): the serving end
  */
@@ -306,7 +305,6 @@ static const InfLinksOpFuncs open_funcs = { open_start, open_abandon };
 
 /**
  * inf_links_open_channel_async:
- * @links: some links
  * @endpoint: to whom; this node itself needs no link
  * @service: which of its services
  * @header: (nullable): what the service is told, at most 32 KiB
@@ -348,8 +346,6 @@ inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char
 
 /**
  * inf_links_open_channel_finish:
- * @links: some links
- * @result: what the callback got
  * @error: #INF_ERROR_UNREACHABLE, #INF_ERROR_CANCELLED, #INF_ERROR_TOO_LARGE, #INF_ERROR_NOT_FOUND
  *   for a service that the peer has not, or what the service gave
  *

@@ -34,7 +34,6 @@ inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id)
 
 /**
  * inf_links_hold:
- * @links: some links
  * @peer_id: a peer whose links carry streams that can't be made anew
  * @patience_us: how long they may be silent; a day at most
  *

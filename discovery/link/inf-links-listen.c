@@ -114,7 +114,6 @@ inf_links_listen (InfLinks *links, guint16 port, GError **error)
 
 /**
  * inf_links_get_port:
- * @links: some links
  *
  * Returns: where they listen; 0 when they don't
  */

@@ -36,7 +36,6 @@ attach (InfLinksOp *op, GSource *source, GSourceFunc func)
 
 /**
  * inf_links_op_new:
- * @links: some links
  * @funcs: (transfer none): static
  * @endpoint: whom it concerns
  * @timeout_ms: how long it may take; 0: as long as it will

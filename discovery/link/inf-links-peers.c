@@ -108,7 +108,6 @@ fail_waiting (Peer *peer, const GError *error)
 
 /**
  * inf_links_withdraw:
- * @links: some links
  * @op: an operation that waits no more, if it did
  */
 void
@@ -320,7 +319,6 @@ fail_stopped (InfLinksOp *op)
 
 /**
  * inf_links_submit:
- * @links: some links
  * @op: starts when there is a session to its peer, which is dialled when there is none; at once and
  *   without a session when the peer is this node
  */
@@ -352,7 +350,6 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
 
 /**
  * inf_links_dial_to_enrol:
- * @links: some links
  * @op: starts when its own session, made for it, is up
  * @secret: the invite's
  */
@@ -419,7 +416,6 @@ may_accept (InfLinks *links, const struct in6_addr *host)
 
 /**
  * inf_links_accept_fd:
- * @links: some links
  * @fd: (transfer full): a connection from anyone; closed at once when too many are unproven
  */
 void
@@ -442,7 +438,6 @@ inf_links_accept_fd (InfLinks *links, int fd)
 
 /**
  * inf_links_disconnect:
- * @links: some links
  * @peer_id: who is to go, after its certificate was revoked for instance; it may try again
  */
 void
@@ -513,7 +508,6 @@ static const InfLinksOpFuncs connect_funcs = { connect_start, connect_abandon };
 
 /**
  * inf_links_connect_async:
- * @links: some links
  * @endpoint: a peer
  * @cancellable: (nullable): ends the waiting
  * @callback: gets the result
@@ -534,8 +528,6 @@ inf_links_connect_async (InfLinks *links, InfEndpoint *endpoint, GCancellable *c
 
 /**
  * inf_links_connect_finish:
- * @links: some links
- * @result: what the callback got
  * @error: #INF_ERROR_UNREACHABLE, #INF_ERROR_DENIED, #INF_ERROR_CANCELLED
  */
 gboolean

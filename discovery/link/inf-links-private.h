@@ -3,8 +3,6 @@
 #include "discovery/link/session/inf-link-session.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfLinksOp InfLinksOp;
 
 /**
@@ -126,5 +124,3 @@ void inf_links_take_channel (InfLinks *links, InfLinkSession *session, InfLinkPo
 
 /* For tests: new keys after so many bytes on the links made from now on. */
 void inf_links_set_rekey_bytes (InfLinks *links, guint64 size_bytes);
-
-G_END_DECLS

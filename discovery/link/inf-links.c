@@ -88,7 +88,6 @@ inf_links_new (InfKeypair *keypair)
 
 /**
  * inf_links_stop:
- * @links: some links
  *
  * Closes every link and the listening socket, and waits for their threads. What was under way fails
  * with #INF_ERROR_UNREACHABLE, and so does whatever is asked from now on. No function that was
@@ -108,7 +107,6 @@ inf_links_stop (InfLinks *links)
 
 /**
  * inf_links_set_certificate:
- * @links: some links
  * @certificate: (nullable): what this node presents from now on
  */
 void
@@ -122,7 +120,6 @@ inf_links_set_certificate (InfLinks *links, GBytes *certificate)
 
 /**
  * inf_links_set_authorize:
- * @links: some links
  * @func: (nullable): decides who comes in; NULL: nobody
  * @user_data: for @func
  * @destroy: (nullable): for @user_data
@@ -140,7 +137,6 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
 
 /**
  * inf_links_set_enrol:
- * @links: some links
  * @func: (nullable): decides whether a secret opens a session for enrolment; NULL: none does
  * @user_data: for @func
  * @destroy: (nullable): for @user_data
@@ -158,7 +154,6 @@ inf_links_set_enrol (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data
 
 /**
  * inf_links_add_method:
- * @links: some links
  * @method: its name, at most 64 bytes; replaces one of that name
  * @flags: who may call it
  * @func: called in the main context for each call
@@ -177,7 +172,6 @@ inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags fl
 
 /**
  * inf_links_add_service:
- * @links: some links
  * @service: its name, at most 64 bytes; replaces one of that name
  * @func: called in the main context for each channel that a member opens
  * @user_data: for @func

@@ -7,8 +7,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LINKS (inf_links_get_type ())
 G_DECLARE_FINAL_TYPE (InfLinks, inf_links, INF, LINKS, GObject)
 
@@ -129,5 +127,3 @@ const InfPeerId *inf_link_incoming_get_peer_id (InfLinkIncoming *incoming);
 GBytes *inf_link_incoming_get_header (InfLinkIncoming *incoming);
 InfLinkChannel *inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice);
 void inf_link_incoming_reject (InfLinkIncoming *incoming, const GError *error);
-
-G_END_DECLS

@@ -68,7 +68,6 @@ inf_election_free (InfElection *supernodes)
 
 /**
  * inf_election_note:
- * @supernodes: the supernodes
  * @member: somebody who is alive, this node too; what was known of them is replaced
  *
  * Returns: whether it may change who is a supernode
@@ -86,7 +85,6 @@ inf_election_note (InfElection *supernodes, InfPeerInfo *member)
 
 /**
  * inf_election_forget:
- * @supernodes: the supernodes
  * @id: who is not alive any more
  *
  * Returns: whether they were
@@ -132,7 +130,6 @@ is_needed (const InfElection *supernodes)
 
 /**
  * inf_election_decide:
- * @supernodes: the supernodes
  * @wish: what this node's owner wants
  * @now_us: the time
  *
@@ -155,7 +152,6 @@ inf_election_decide (InfElection *supernodes, InfSupernodeWish wish, gint64 now_
 
 /**
  * inf_election_get_deadline_us:
- * @supernodes: the supernodes
  *
  * Returns: when inf_election_decide() comes to something else though no member has changed;
  *   %G_MAXINT64 for never
@@ -170,8 +166,6 @@ inf_election_get_deadline_us (const InfElection *supernodes)
 
 /**
  * inf_election_measure:
- * @supernodes: the supernodes
- * @member: a member
  * @ret_is_forecast: (out): whether that was not measured but foretold from the coordinates
  *
  * Returns: the round-trip time to it, in microseconds; 0 for this node, -1 while it is unknown
@@ -242,7 +236,6 @@ inf_election_choose (InfElection *supernodes, gint64 now_us)
 
 /**
  * inf_election_shun:
- * @supernodes: the supernodes
  * @id: one that did not register this node
  * @now_us: the time
  */
@@ -255,7 +248,6 @@ inf_election_shun (InfElection *supernodes, const InfPeerId *id, gint64 now_us)
 
 /**
  * inf_election_look:
- * @supernodes: the supernodes
  * @id: a member
  *
  * Returns: (transfer none) (nullable): what is known of it, if it is alive
@@ -268,7 +260,6 @@ inf_election_look (const InfElection *supernodes, const InfPeerId *id)
 
 /**
  * inf_election_list:
- * @supernodes: the supernodes
  * @are_supernodes: whether those are wanted, or the other members that can be asked
  *
  * Returns: (transfer full) (element-type InfPeerInfo): who they are, without this node

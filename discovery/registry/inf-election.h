@@ -2,8 +2,6 @@
 
 #include "discovery/gossip/message/inf-peer-info.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfElection:
  *
@@ -43,5 +41,3 @@ gint64 inf_election_measure (const InfElection *supernodes, const InfPeerInfo *m
                              gboolean *ret_is_forecast);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfElection, inf_election_free)
-
-G_END_DECLS

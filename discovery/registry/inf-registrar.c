@@ -48,7 +48,6 @@ inf_registrar_free (InfRegistrar *registrar)
 
 /**
  * inf_registrar_take:
- * @registrar: a registrar
  * @from: a member that is alive
  * @update: what it says
  * @now_us: the time
@@ -91,7 +90,6 @@ inf_registrar_take (InfRegistrar *registrar, const InfPeerId *from, const InfReg
 
 /**
  * inf_registrar_forget:
- * @registrar: a registrar
  * @id: a member that is gone, with all that it had registered
  */
 void
@@ -103,7 +101,6 @@ inf_registrar_forget (InfRegistrar *registrar, const InfPeerId *id)
 
 /**
  * inf_registrar_forget_unheard:
- * @registrar: a registrar
  * @before_us: forgets who has said nothing since; %G_MAXINT64 for everybody
  */
 void
@@ -143,7 +140,6 @@ may_ask (InfRegistrar *registrar, const InfPeerId *from, guint n_terms, gint64 n
 
 /**
  * inf_registrar_find:
- * @registrar: a registrar
  * @from: a member that searches
  * @terms: (array zero-terminated=1): what it looks for
  * @now_us: the time

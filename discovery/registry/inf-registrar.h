@@ -3,8 +3,6 @@
 #include "discovery/registry/inf-registry-messages.h"
 #include "discovery/registry/inf-resource-table.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfRegistrar:
  *
@@ -29,5 +27,3 @@ GPtrArray *inf_registrar_find (InfRegistrar *registrar, const InfPeerId *from,
                                const char *const *terms, gint64 now_us, gboolean *ret_has_more);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistrar, inf_registrar_free)
-
-G_END_DECLS

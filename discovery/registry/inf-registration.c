@@ -67,7 +67,6 @@ start_anew (InfRegistration *registration, gint64 earliest_us)
 
 /**
  * inf_registration_set_supernode:
- * @registration: a registration
  * @supernode: (nullable): with whom to register from now on, perhaps as before
  * @now_us: the time
  */
@@ -87,7 +86,6 @@ inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *
 
 /**
  * inf_registration_note:
- * @registration: a registration
  * @resource: what was put into the table under this node's id, or taken from it
  */
 void
@@ -99,7 +97,6 @@ inf_registration_note (InfRegistration *registration, InfResource *resource)
 
 /**
  * inf_registration_next:
- * @registration: a registration
  * @now_us: the time
  * @ret_to: (out): the supernode
  * @ret_update: (out): what it is to be told; left alone when there is nothing
@@ -132,7 +129,6 @@ inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *
 
 /**
  * inf_registration_take_reply:
- * @registration: a registration
  * @from: who was told something; one that has been left since does not count
  * @n_registered: how much of this node's they know now; -1 when they refused or said nothing
  * @now_us: the time
@@ -156,7 +152,6 @@ inf_registration_take_reply (InfRegistration *registration, const InfPeerId *fro
 
 /**
  * inf_registration_get_deadline_us:
- * @registration: a registration
  *
  * Returns: when inf_registration_next() has something; %G_MAXINT64 for not by itself
  */

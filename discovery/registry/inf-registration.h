@@ -3,8 +3,6 @@
 #include "discovery/registry/inf-registry-messages.h"
 #include "discovery/registry/inf-resource-table.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfRegistration:
  *
@@ -26,5 +24,3 @@ gboolean inf_registration_take_reply (InfRegistration *registration, const InfPe
 gint64 inf_registration_get_deadline_us (const InfRegistration *registration);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistration, inf_registration_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/registry/inf-resource.h"
 
-G_BEGIN_DECLS
-
 /* What members and supernodes say about resources. Registering goes over a link; searches are
  * datagrams, whose kinds are gossip's, which carries them. A resource of the sender's own travels
  * without the sender's id. */
@@ -52,5 +50,3 @@ GPtrArray *inf_answer_decode (GBytes *bytes, const InfPeerId *sender, guint64 *r
                               gboolean *ret_has_more);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfRegistryUpdate, inf_registry_update_clear)
-
-G_END_DECLS

@@ -140,7 +140,6 @@ on_owner_files_changed (const InfKeptFile *file, gboolean is_shared, gpointer us
 
 /**
  * inf_registry_set_guest:
- * @registry: a registry
  * @name: what a node is called that is not Infinity
  * @address: "host:port" where it answers
  * @resources: (element-type InfResource): all that it shares, in the place of what it did before;
@@ -288,7 +287,6 @@ review (InfRegistry *self, gint64 now_us)
 
 /**
  * inf_registry_set_wish:
- * @registry: a registry
  * @wish: whether this node's owner wants it to be a supernode
  */
 void
@@ -386,7 +384,6 @@ on_update (InfLinkCall *call, gpointer user_data)
 
 /**
  * inf_registry_search_async:
- * @registry: a registry
  * @terms: (array zero-terminated=1): what is looked for, %INF_SEARCH_MAX_TERMS at most: each a hash
  *   in hexadecimal, the beginning of one (four digits at least), or the beginning of a name
  * @cancellable: (nullable): makes it fail when it ends, which takes three seconds at most
@@ -411,8 +408,6 @@ inf_registry_search_async (InfRegistry *registry, const char *const *terms,
 
 /**
  * inf_registry_search_finish:
- * @registry: a registry
- * @result: what the callback was given
  * @ret_has_more: (out): whether there is more than was found
  * @error: #INF_ERROR_INVALID and #INF_ERROR_TOO_LARGE for terms that can't be, #INF_ERROR_REFUSED
  *   when too much is looked for at once, #INF_ERROR_UNREACHABLE without a grid
@@ -484,7 +479,6 @@ inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files
 
 /**
  * inf_registry_stop:
- * @registry: a registry
  *
  * Ends all that it does: searches fail, and nothing is registered here any more.
  */

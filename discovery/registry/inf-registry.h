@@ -8,8 +8,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_REGISTRY (inf_registry_get_type ())
 G_DECLARE_FINAL_TYPE (InfRegistry, inf_registry, INF, REGISTRY, GObject)
 
@@ -56,5 +54,3 @@ GPtrArray *inf_registry_search_finish (InfRegistry *registry, GAsyncResult *resu
 gboolean inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
                                  GPtrArray *resources, GError **error);
 void inf_registry_remove_guest (InfRegistry *registry, const char *address);
-
-G_END_DECLS

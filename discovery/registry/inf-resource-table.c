@@ -103,7 +103,6 @@ set_count (InfResourceTable *table, const InfPeerId *peer, guint count)
 
 /**
  * inf_resource_table_look:
- * @table: a table
  * @resource: one of which peer, content and address count
  *
  * Returns: (nullable): the same with the length and name that it has in the table
@@ -118,7 +117,6 @@ inf_resource_table_look (InfResourceTable *table, const InfResource *resource)
 
 /**
  * inf_resource_table_put:
- * @table: a table
  * @resource: what is shared; in the place of what the same peer had there of the same content and
  *   address
  *
@@ -160,7 +158,6 @@ remove_everywhere (InfResourceTable *table, const InfResource *resource)
 
 /**
  * inf_resource_table_take:
- * @table: a table
  * @resource: what is shared no more; peer, content and address count
  *
  * Returns: whether it was there
@@ -179,7 +176,6 @@ inf_resource_table_take (InfResourceTable *table, const InfResource *resource)
 
 /**
  * inf_resource_table_list:
- * @table: a table
  * @peer: a member
  *
  * Returns: (transfer full) (element-type InfResource): what it shares, then its guests
@@ -205,7 +201,6 @@ inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
 
 /**
  * inf_resource_table_drop:
- * @table: a table
  * @peer: a member that is gone, with all it had. Call inf_resource_table_tidy() until that has
  *   nothing to do
  */
@@ -221,7 +216,6 @@ inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer)
 
 /**
  * inf_resource_table_tidy:
- * @table: a table
  *
  * Gives back a part of the memory of what the departed had.
  *
@@ -290,7 +284,6 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
 
 /**
  * inf_resource_table_find:
- * @table: a table
  * @terms: (array zero-terminated=1): beginnings of hashes or names, or nodes; none of them empty
  * @max_found: how much is wanted
  * @ret_has_more: (out): whether there is more

@@ -2,8 +2,6 @@
 
 #include "discovery/registry/inf-resource.h"
 
-G_BEGIN_DECLS
-
 /* What one member may register, its guests' resources among them, and all together. */
 #define INF_RESOURCE_TABLE_MAX_OF_PEER 100000
 #define INF_RESOURCE_TABLE_MAX 500000
@@ -31,5 +29,3 @@ GPtrArray *inf_resource_table_find (InfResourceTable *table, const char *const *
                                     guint max_found, gboolean *ret_has_more);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResourceTable, inf_resource_table_free)
-
-G_END_DECLS

@@ -98,7 +98,6 @@ inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_las
 
 /**
  * inf_resource_has_hash:
- * @resource: a resource
  * @digits: what somebody looks for
  *
  * Returns: whether @digits is its hash, or the beginning of that
@@ -114,7 +113,6 @@ inf_resource_has_hash (const InfResource *resource, const char *digits)
 
 /**
  * inf_resource_has_name:
- * @resource: a resource
  * @beginning: what somebody looks for
  *
  * Returns: whether its name begins so, whatever the case of the letters A to Z
@@ -140,7 +138,6 @@ inf_resource_is_of_node (const InfResource *resource, const char *term)
 
 /**
  * inf_resource_matches:
- * @resource: a resource
  * @term: what somebody looks for, not empty
  *
  * Returns: whether @term is the beginning of its name or of its hash, or names its node

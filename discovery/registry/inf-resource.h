@@ -3,8 +3,6 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 /* Terms for all that one node shares begin so, as no name and no hash does; a member's whole id or
  * a guest's name follows. */
 #define INF_TERM_MEMBER "/member/"
@@ -14,7 +12,6 @@ G_BEGIN_DECLS
  * InfResource:
  * @peer: the member that shares it
  * @id: its content
- * @size_bytes: its length
  * @name: what it is called there; a name that a file can have, or ""
  * @guest: where a node has it that is not Infinity, and that @peer answers for: what that is
  * called;
@@ -46,5 +43,3 @@ gboolean inf_resource_address_is_valid (const char *address);
 gboolean inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_last);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResource, inf_resource_unref)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* Wire kinds of discovery/table: 120 to 139, 220 and 221. */
 #define INF_KIND_DHT_ITEM 120
 #define INF_KIND_DHT_REQUEST 121
@@ -34,5 +32,3 @@ gboolean inf_dht_register_decode (GBytes *bytes, guint64 *ret_accepted, InfDhtSt
 #define INF_DHT_EPOCH_TYPE "(ta(ayt)a(ayt))"
 GVariant *inf_dht_epoch_to_variant (const InfDhtEpoch *epoch);
 gboolean inf_dht_epoch_from_variant (GVariant *value, InfDhtEpoch *ret);
-
-G_END_DECLS

@@ -427,7 +427,6 @@ is_first_answer (Operation *operation, const InfPeerId *owner)
 
 /**
  * inf_dht_core_take_reply:
- * @core: a core
  * @ticket: of the question
  * @owner: who was asked
  * @reply: (nullable): the answer; %NULL when there was none
@@ -483,7 +482,6 @@ add_operation (InfDhtCore *self, Operation *operation, gint64 now_us)
 
 /**
  * inf_dht_core_order:
- * @core: a core
  * @order: what to do
  * @now_us: monotonic time
  * @done: called once, perhaps before this returns, within some seconds
@@ -507,7 +505,6 @@ inf_dht_core_order (InfDhtCore *core, const InfDhtOrder *order, gint64 now_us, I
 
 /**
  * inf_dht_core_answer:
- * @core: a core
  * @asker: who asks
  * @request: what for
  * @now_us: monotonic time
@@ -526,7 +523,6 @@ inf_dht_core_answer (InfDhtCore *core, const InfPeerId *asker, const InfDhtReque
 
 /**
  * inf_dht_core_adopt:
- * @core: a core
  * @epoch: an epoch that was decided on
  * @now_us: monotonic time
  *
@@ -582,7 +578,6 @@ on_due (const char *key, const InfDhtState *state, gpointer user_data)
 
 /**
  * inf_dht_core_wake:
- * @core: a core
  * @now_us: monotonic time
  *
  * To be called at the start, and when the core has asked for it.

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtAction:
  * @INF_DHT_GET: what does the key have
@@ -136,5 +134,3 @@ void inf_dht_core_take_reply (InfDhtCore *core, InfDhtTicket ticket, const InfPe
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtOrder, inf_dht_order_clear)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtCore, inf_dht_core_free)
-
-G_END_DECLS

@@ -106,7 +106,6 @@ inf_dht_member_equal (const InfDhtMember *a, const InfDhtMember *b)
 
 /**
  * inf_dht_shard_of:
- * @key: a key
  *
  * Returns: its shard; %INF_DHT_N_SHARDS for those about epochs, which are in none
  */
@@ -139,7 +138,6 @@ weigh (const InfPeerId *id, guint shard)
  * inf_dht_owners_of:
  * @members: (array length=n_members): an epoch's members, or those of the one before
  * @n_members: their number
- * @shard: a shard
  * @ret_owners: (out): who has its keys; the first of them that is there takes care of what happens
  *   to them
  *
@@ -174,8 +172,6 @@ inf_dht_owners_of (const InfDhtMember *members, guint n_members, guint shard,
 
 /**
  * inf_dht_owners_of_key:
- * @epoch: an epoch
- * @key: a key
  * @ret_owners: (out): who votes about it
  *
  * Returns: how many that are; none for another epoch's successor

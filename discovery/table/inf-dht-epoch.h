@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_DHT_N_SHARDS 256
 #define INF_DHT_MAX_MEMBERS 31
 #ifndef INF_DHT_MAX_OWNERS /* the benchmark also builds a node with fewer */
@@ -61,5 +59,3 @@ guint inf_dht_owners_of (const InfDhtMember *members, guint n_members, guint sha
 guint inf_dht_owners_of_key (const InfDhtEpoch *epoch, const char *key,
                              InfDhtMember ret_owners[INF_DHT_MAX_MEMBERS]);
 gboolean inf_dht_member_equal (const InfDhtMember *a, const InfDhtMember *b);
-
-G_END_DECLS

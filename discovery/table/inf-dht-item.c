@@ -183,7 +183,6 @@ may_write_job (const char *key, const InfPeerId *writer, GError **error)
 
 /**
  * inf_dht_key_may_write:
- * @key: a key
  * @writer: a member
  * @error: #INF_ERROR_DENIED
  *

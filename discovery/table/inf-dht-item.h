@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_DHT_KEY_MAX_BYTES 1024
 #define INF_DHT_VALUE_MAX_BYTES (64 * 1024)
 #define INF_DHT_ITEM_MAX_BYTES (INF_DHT_VALUE_MAX_BYTES + INF_DHT_KEY_MAX_BYTES + 512)
@@ -38,5 +36,3 @@ gboolean inf_dht_key_is_of_job (const char *key);
 gboolean inf_dht_key_may_write (const char *key, const InfPeerId *writer, GError **error);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtItem, inf_dht_item_clear)
-
-G_END_DECLS

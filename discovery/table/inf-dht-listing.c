@@ -136,7 +136,6 @@ ask_members (gpointer task)
 
 /**
  * inf_dht_list_async:
- * @dht: a table
  * @prefix: what the keys begin with; "" for all
  * @after: "" at first, then what the last page gives as its next
  * @callback: when a page of them is known, within some seconds
@@ -167,7 +166,6 @@ inf_dht_list_async (InfDht *dht, const char *prefix, const char *after,
 
 /**
  * inf_dht_list_finish:
- * @result: what the callback got
  * @error: #INF_ERROR_UNREACHABLE when too few owners answer; #INF_ERROR_TOO_LARGE
  *
  * Returns: (transfer full) (nullable): the page

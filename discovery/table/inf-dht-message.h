@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtState:
  * @version: the number of the change that made it; 0: there was none
@@ -27,7 +25,6 @@ void inf_dht_state_clear (InfDhtState *state);
 
 /**
  * InfDhtRow:
- * @key: a key
  * @accepted: the number under which its owner accepted @state
  * @state: what it has
  */
@@ -136,5 +133,3 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtState, inf_dht_state_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtRequest, inf_dht_request_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtReply, inf_dht_reply_clear)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtRow, inf_dht_row_free)
-
-G_END_DECLS

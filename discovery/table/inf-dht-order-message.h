@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* What a node asks of a key's owner, and the answer */
 GBytes *inf_dht_order_encode (const InfDhtOrder *order);
 gboolean inf_dht_order_decode (InfDhtOrder *ret, GBytes *bytes, GError **error);
@@ -17,5 +15,3 @@ gboolean inf_dht_outcome_decode (InfDhtOutcome *ret, GBytes *bytes, GError **err
 GBytes *inf_dht_news_encode (GBytes *proof, const InfDhtReport *report);
 gboolean inf_dht_news_decode (GBytes **ret_proof, InfDhtReport *ret_report, GBytes *bytes,
                               GError **error);
-
-G_END_DECLS

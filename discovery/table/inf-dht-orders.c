@@ -456,8 +456,6 @@ start_ask (GTask *task)
 
 /**
  * inf_dht_get_async:
- * @dht: a table
- * @key: a key
  * @may_be_old: whether what this node has itself will do, if it keeps the key
  * @cancellable: (nullable): gives up
  * @callback: when it is known
@@ -476,7 +474,6 @@ inf_dht_get_async (InfDht *dht, const char *key, gboolean may_be_old, GCancellab
 
 /**
  * inf_dht_put_async:
- * @dht: a table
  * @key: a key that this node may write
  * @value: at most %INF_DHT_VALUE_MAX_BYTES
  * @ttl_s: for how long; 0: for good
@@ -508,7 +505,6 @@ inf_dht_put_async (InfDht *dht, const char *key, GBytes *value, guint32 ttl_s,
 
 /**
  * inf_dht_delete_async:
- * @dht: a table
  * @key: a key that this node may write
  * @if_version: (nullable): the version that it must have
  * @cancellable: (nullable): gives up; it may be deleted all the same
@@ -524,8 +520,6 @@ inf_dht_delete_async (InfDht *dht, const char *key, const guint64 *if_version,
 
 /**
  * inf_dht_watch_async:
- * @dht: a table
- * @key: a key
  * @version: the version that is known; 0: nothing
  * @cancellable: (nullable): gives up
  * @callback: when the key has another version
@@ -544,7 +538,6 @@ inf_dht_watch_async (InfDht *dht, const char *key, guint64 version, GCancellable
 
 /**
  * inf_dht_finish:
- * @result: what the callback got
  * @ret: (out): what the key has now, after a change only its version; to be cleared
  * @error: #INF_ERROR_NOT_FOUND when there was nothing to delete; #INF_ERROR_EXISTS when it has
  *   another version; #INF_ERROR_UNREACHABLE when too few owners answer; #INF_ERROR_TIMED_OUT when
@@ -565,7 +558,6 @@ inf_dht_finish (GAsyncResult *result, InfDhtEntry *ret, GError **error)
 /**
  * inf_dht_find_owners:
  * @dht: a table that is ready
- * @key: a key
  * @ret_owners: (out): who has it
  *
  * Returns: how many that are
@@ -693,7 +685,6 @@ is_merged (InfDht *self, const char *key)
 
 /**
  * inf_dht_set_merge:
- * @dht: a table
  * @prefix: a constant: how some keys begin
  * @merge: what their owners make of a put; the same on all nodes
  *

@@ -2,13 +2,10 @@
 
 #include "discovery/table/inf-dht-planner.h"
 
-G_BEGIN_DECLS
-
 #define INF_DHT_PAGE_MAX_KEYS 1000
 
 /**
  * InfDhtListed:
- * @key: a key
  * @accepted: the number under which an owner accepted what it has
  * @version: its version; 0: it was deleted
  */
@@ -46,5 +43,3 @@ InfDhtPage *inf_dht_page_decode (GBytes *bytes, const char *prefix, const char *
                                  InfDhtReport *ret_report, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtPage, inf_dht_page_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/table/inf-dht-message.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtPeek:
  * @n_asked: how many owners are to be asked: a majority
@@ -27,5 +25,3 @@ void inf_dht_peek_begin (InfDhtPeek *peek, guint n_owners);
 void inf_dht_peek_clear (InfDhtPeek *peek);
 InfDhtRequest inf_dht_peek_make_request (guint index, guint64 epoch, const char *key);
 gboolean inf_dht_peek_take_reply (InfDhtPeek *peek, guint index, const InfDhtReply *reply);
-
-G_END_DECLS

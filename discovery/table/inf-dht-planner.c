@@ -43,7 +43,6 @@ inf_dht_planner_free (InfDhtPlanner *planner)
 
 /**
  * inf_dht_planner_see:
- * @planner: a planner
  * @id: a peer
  * @is_there: whether it is there
  * @now_us: monotonic time
@@ -170,7 +169,6 @@ has_ready_majority (const InfDhtEpoch *epoch, const GArray *reports, guint shard
 
 /**
  * inf_dht_reports_show_settled:
- * @epoch: the epoch
  * @reports: (element-type InfDhtReport): what its members say
  *
  * Only then may another epoch follow: its owners take over from a majority of these.
@@ -190,7 +188,6 @@ inf_dht_reports_show_settled (const InfDhtEpoch *epoch, const GArray *reports)
 
 /**
  * inf_dht_reports_find_members:
- * @epoch: the epoch
  * @reports: (element-type InfDhtReport): what its members and others say
  * @ids: (array length=n_ids): who should keep the table
  * @n_ids: their number
@@ -235,7 +232,6 @@ add_survivor (InfDhtEpoch *forced, const InfDhtEpoch *epoch, const GArray *repor
 
 /**
  * inf_dht_reports_plan_recovery:
- * @epoch: the epoch
  * @reports: (element-type InfDhtReport): of those who are there now, the founder among them
  * @founder: the grid's founder
  * @ret: (out): how the table can go on with them, and at what cost

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* Once there are so many, there are never fewer. */
 #define INF_DHT_LEAST_MEMBERS 3
 
@@ -62,5 +60,3 @@ guint inf_dht_reports_find_members (const InfDhtEpoch *epoch, const GArray *repo
                                     InfDhtMember ret_members[INF_DHT_MAX_MEMBERS]);
 gboolean inf_dht_reports_plan_recovery (const InfDhtEpoch *epoch, const GArray *reports,
                                         const InfPeerId *founder, InfDhtRecovery *ret);
-
-G_END_DECLS

@@ -6,8 +6,6 @@
 #include "discovery/table/inf-dht-proof.h"
 #include "discovery/table/inf-dht.h"
 
-G_BEGIN_DECLS
-
 #define INF_DHT_METHOD_VOTE "table.vote"
 #define INF_DHT_METHOD_ORDER "table.order"
 #define INF_DHT_METHOD_WATCH "table.watch"
@@ -119,5 +117,3 @@ void inf_dht_news_force (InfDht *dht, const InfDhtEpoch *epoch);
 
 /* inf-dht-listing.c */
 void inf_dht_listing_answer (InfLinkCall *call, gpointer dht);
-
-G_END_DECLS

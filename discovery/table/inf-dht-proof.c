@@ -41,7 +41,6 @@ proof_new (GBytes *content, const InfDhtEpoch *epoch)
 /**
  * inf_dht_proof_new:
  * @grid: whose table it is about
- * @epoch: an epoch
  *
  * Returns: (transfer full): a proof that nobody has signed
  */
@@ -197,7 +196,6 @@ inf_dht_proof_sign (InfDhtProof *proof, const InfKeypair *keypair)
 
 /**
  * inf_dht_proof_merge:
- * @proof: a proof
  * @other: another
  *
  * Returns: whether @other is about the same epoch and had signatures that @proof now has too
@@ -237,7 +235,6 @@ inf_dht_proof_is_complete (const InfDhtProof *proof)
 
 /**
  * inf_dht_proof_convinces:
- * @proof: a proof
  * @known: the epoch that this node is in
  * @founder: the grid's founder
  *

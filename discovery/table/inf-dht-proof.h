@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtProof:
  *
@@ -28,5 +26,3 @@ gboolean inf_dht_proof_convinces (const InfDhtProof *proof, const InfDhtEpoch *k
                                   const InfPeerId *founder);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtProof, inf_dht_proof_free)
-
-G_END_DECLS

@@ -93,7 +93,6 @@ look_at_roll (gpointer task)
 
 /**
  * inf_dht_recover_async:
- * @dht: a table
  * @is_meant: whether to begin the new epoch, rather than to find out what that would cost
  * @callback: within some seconds
  * @user_data: for @callback
@@ -123,7 +122,6 @@ inf_dht_recover_async (InfDht *dht, gboolean is_meant, GAsyncReadyCallback callb
 
 /**
  * inf_dht_recover_finish:
- * @result: what the callback got
  * @error: #INF_ERROR_DENIED at anybody but the founder; #INF_ERROR_REFUSED where there is no need
  *
  * Returns: (transfer full) (nullable): what was done, or would be

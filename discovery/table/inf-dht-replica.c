@@ -467,7 +467,6 @@ ensure_ceiling (InfDhtReplica *self)
 
 /**
  * inf_dht_replica_see_number:
- * @replica: a replica
  * @number: the clock of another
  */
 void
@@ -646,7 +645,6 @@ may_propose (const InfDhtReplica *self, const InfPeerId *asker, const char *key)
 
 /**
  * inf_dht_replica_answer:
- * @replica: a replica
  * @asker: who asks: a member of the grid
  * @request: what for
  * @now_us: monotonic time
@@ -724,7 +722,6 @@ drop_all (InfDhtReplica *self, Shard *shard)
 
 /**
  * inf_dht_replica_adopt:
- * @replica: a replica
  * @epoch: an epoch that was decided on
  *
  * From here on the replica answers nobody who is still in an earlier one. That is what makes moving
@@ -797,7 +794,6 @@ inf_dht_replica_get_digest (const InfDhtReplica *replica, guint shard)
 /**
  * inf_dht_replica_take_over:
  * @replica: a replica that owns @shard and has not been ready for it
- * @shard: a shard
  * @rows: (element-type utf8 InfDhtRow): what a majority of its former owners has, of each key the
  *   latest; what this replica has itself need not be among it
  * @clock: the highest clock of those that were asked
@@ -832,7 +828,6 @@ inf_dht_replica_take_over (InfDhtReplica *replica, guint shard, GHashTable *rows
 
 /**
  * inf_dht_replica_list_due:
- * @replica: a replica
  * @now_us: monotonic time
  * @func: called for each key whose time has come, and again some seconds later if nothing was done
  * @user_data: for @func
@@ -885,8 +880,6 @@ inf_dht_replica_count_keys (const InfDhtReplica *replica)
 
 /**
  * inf_dht_replica_lookup:
- * @replica: a replica
- * @key: a key
  * @ret: (out): what this node has of it, which may be old, or not agreed on
  *
  * Returns: whether it owns @key and knows it
@@ -925,7 +918,6 @@ add_cursor (GTree *cursors, GTreeNode *node, const char *prefix)
 
 /**
  * inf_dht_replica_list:
- * @replica: a replica
  * @prefix: what the keys begin with
  * @after: they come after this
  *

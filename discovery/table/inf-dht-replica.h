@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtReplica:
  *
@@ -75,5 +73,3 @@ void inf_dht_replica_list_due (InfDhtReplica *replica, gint64 now_us, InfDhtDueF
                                gpointer user_data);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtReplica, inf_dht_replica_free)
-
-G_END_DECLS

@@ -259,7 +259,6 @@ take_page (InfDhtTakeovers *self, Takeover *takeover, const InfDhtReply *reply, 
 
 /**
  * inf_dht_takeovers_take_reply:
- * @takeovers: some takeovers
  * @ticket: of the question
  * @reply: (nullable): its answer
  * @now_us: monotonic time

@@ -2,8 +2,6 @@
 
 #include "discovery/table/inf-dht-core.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfDhtTakeovers:
  *
@@ -20,5 +18,3 @@ void inf_dht_takeovers_begin (InfDhtTakeovers *takeovers, gint64 now_us);
 void inf_dht_takeovers_wake (InfDhtTakeovers *takeovers, gint64 now_us);
 void inf_dht_takeovers_take_reply (InfDhtTakeovers *takeovers, InfDhtTicket ticket,
                                    const InfDhtReply *reply, gint64 now_us);
-
-G_END_DECLS

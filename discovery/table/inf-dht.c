@@ -187,7 +187,6 @@ inf_dht_save (InfDht *dht, const char *name, GBytes *row)
 
 /**
  * inf_dht_check_ready:
- * @dht: a table
  * @error: why it answers nobody now: #INF_ERROR_REFUSED
  */
 gboolean
@@ -313,7 +312,6 @@ cast_own_votes (InfDht *self)
 
 /**
  * inf_dht_return_when_saved:
- * @dht: a table
  * @call: (transfer full): a peer's call
  * @reply: its answer
  * @after: the write that must be on disk first
@@ -690,7 +688,6 @@ inf_dht_stop (InfDht *dht)
 
 /**
  * inf_dht_get_stats:
- * @dht: a table
  * @ret: (out): how it is here; all zero while it is read
  */
 void

@@ -8,8 +8,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfDht:
  *
@@ -57,7 +55,6 @@ typedef struct
 
 /**
  * InfDhtMergeFunc:
- * @key: a key
  * @writer: who puts something there
  * @kept: (nullable): what it has
  * @offered: what is put
@@ -99,5 +96,3 @@ guint inf_dht_find_owners (InfDht *dht, const char *key, InfPeerId ret_owners[3]
 void inf_dht_get_stats (InfDht *dht, InfDhtStats *ret);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDhtEntry, inf_dht_entry_clear)
-
-G_END_DECLS

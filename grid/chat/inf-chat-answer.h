@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatAnswer:
  * @room: the room that is entered
@@ -30,5 +28,3 @@ typedef struct
 GBytes *inf_chat_answer_sign (const InfChatAnswer *answer, const InfKeypair *guest);
 gboolean inf_chat_answer_verify (InfChatAnswer *ret_answer, GBytes *bytes,
                                  const InfPublicKey *guest, GError **error);
-
-G_END_DECLS

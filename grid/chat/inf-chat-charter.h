@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_CHAT_ROOM_ID_SIZE_BYTES 32
 #define INF_CHAT_CHARTER_MAX_BYTES 512
 
@@ -42,5 +40,3 @@ InfChatCharter *inf_chat_charter_ref (InfChatCharter *charter);
 void inf_chat_charter_unref (InfChatCharter *charter);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatCharter, inf_chat_charter_unref)
-
-G_END_DECLS

@@ -409,7 +409,6 @@ inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message
 
 /**
  * inf_chat_direct_send_finish:
- * @result: what the callback was given
  * @ret_way: (out): how the message went
  * @error: #INF_ERROR_REFUSED, or as inf_links_call_finish()
  */
@@ -428,7 +427,6 @@ inf_chat_direct_send_finish (GAsyncResult *result, InfChatWay *ret_way, GError *
 
 /**
  * inf_chat_direct_new:
- * @context: what the node works with
  *
  * Returns: (transfer full): takes members' messages from now on, for its listeners
  */

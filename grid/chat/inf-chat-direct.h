@@ -3,8 +3,6 @@
 #include "grid/chat/inf-chat-room.h"
 #include "grid/inf-job-context.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatDirect:
  *
@@ -33,5 +31,3 @@ gboolean inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const
 void inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
                                  GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_chat_direct_send_finish (GAsyncResult *result, InfChatWay *ret_way, GError **error);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "grid/chat/inf-chat-people.h"
 #include "grid/chat/inf-chat-room.h"
 
-G_BEGIN_DECLS
-
 /* What happens in a room, as the node tells its own people: each function returns a floating a{sv},
  * an event of Chat1 in the D-Bus contract. @own is this node. */
 
@@ -28,5 +26,3 @@ GVariant *inf_chat_event_new_told_by (const InfChatMessage *message, const char 
                                       const InfPeerId *own);
 GVariant *inf_chat_event_new_told_to (const InfChatMessage *message, const char *name,
                                       InfChatWay way);
-
-G_END_DECLS

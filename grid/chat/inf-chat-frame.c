@@ -96,7 +96,6 @@ inf_chat_parser_push (InfChatParser *parser, const void *data, gsize size_bytes)
 
 /**
  * inf_chat_parser_pop:
- * @parser: a parser
  * @ret_frame: (out) (transfer full) (nullable): the next frame; %NULL when it is not all there
  * @error: #INF_ERROR_TOO_LARGE: what follows is no frame, and nothing after it can be read
  *

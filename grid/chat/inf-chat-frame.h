@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* Of one message; whoever has more to say says it in two. */
 #define INF_CHAT_MAX_TEXT_BYTES 65536
 #define INF_CHAT_MAX_FRAME_BYTES (INF_CHAT_MAX_TEXT_BYTES + 2048)
@@ -66,5 +64,3 @@ void inf_chat_parser_push (InfChatParser *parser, const void *data, gsize size_b
 gboolean inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatParser, inf_chat_parser_free)
-
-G_END_DECLS

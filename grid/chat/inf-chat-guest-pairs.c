@@ -230,7 +230,6 @@ on_run (InfLinkIncoming *incoming, gpointer user_data)
 
 /**
  * inf_chat_guest_pairs_new:
- * @context: what the node works with
  * @func: takes who comes
  * @user_data: for @func
  *

@@ -2,8 +2,6 @@
 
 #include "grid/inf-job-context.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatGuestPairs:
  *
@@ -26,5 +24,3 @@ typedef gboolean (*InfChatGuestFunc) (const guint8 *room, const InfPeerId *guest
 InfChatGuestPairs *inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func,
                                              gpointer user_data);
 void inf_chat_guest_pairs_free (InfChatGuestPairs *pairs);
-
-G_END_DECLS

@@ -123,7 +123,6 @@ inf_chat_message_parse (GBytes *bytes, GError **error)
 
 /**
  * inf_chat_message_verify:
- * @message: a message
  * @error: #INF_ERROR_CORRUPT
  *
  * Returns: whether its author has signed it

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatVerb:
  * @INF_CHAT_SAID: to everybody in the room
@@ -93,5 +91,3 @@ InfChatEntry *inf_chat_entry_ref (InfChatEntry *entry);
 void inf_chat_entry_unref (InfChatEntry *entry);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatEntry, inf_chat_entry_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/chat/inf-chat-message.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatOrders:
  *
@@ -22,5 +20,3 @@ GList *inf_chat_orders_list (const InfChatOrders *orders);
 gboolean inf_chat_orders_is_muted (const InfChatOrders *orders, const InfPeerId *peer);
 gboolean inf_chat_orders_is_removed (const InfChatOrders *orders, const InfPeerId *peer);
 gboolean inf_chat_orders_is_in_good_standing (const InfChatOrders *orders, const InfPeerId *peer);
-
-G_END_DECLS

@@ -53,7 +53,6 @@ inf_chat_outbox_add (InfChatOutbox *outbox, InfChatMessage *message)
 
 /**
  * inf_chat_outbox_note_taken:
- * @outbox: an outbox
  * @number: of a message of this member's; one of another visit is ignored
  * @time_unix_us: the room's time for it, above 0
  */
@@ -95,7 +94,6 @@ inf_chat_outbox_count_waiting (const InfChatOutbox *outbox)
 
 /**
  * inf_chat_outbox_list:
- * @outbox: an outbox
  * @taken_after_unix_us: what a room took later than this is listed too; %G_MAXINT64 for nothing
  *
  * Returns: (transfer container) (element-type InfChatMessage): what is to be sent, in its order

@@ -2,8 +2,6 @@
 
 #include "grid/chat/inf-chat-message.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatOutbox:
  *
@@ -23,5 +21,3 @@ guint inf_chat_outbox_count_waiting (const InfChatOutbox *outbox);
 GPtrArray *inf_chat_outbox_list (const InfChatOutbox *outbox, gint64 taken_after_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatOutbox, inf_chat_outbox_free)
-
-G_END_DECLS

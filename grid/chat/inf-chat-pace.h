@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatPace:
  * @messages: how many messages may come now
@@ -21,5 +19,3 @@ typedef struct
 
 void inf_chat_pace_init (InfChatPace *pace, gint64 now_us);
 gboolean inf_chat_pace_take (InfChatPace *pace, gsize size_bytes, gint64 now_us);
-
-G_END_DECLS

@@ -14,7 +14,6 @@
  * @kind: %INF_CHAT_KIND_PAIR or %INF_CHAT_KIND_RUN
  * @job_id: the pair's
  * @data: (array length=size_bytes): the room's id, or a command line
- * @size_bytes: its length
  *
  * Returns: (transfer full): the message
  */

@@ -3,8 +3,6 @@
 #include "grid/chat/inf-chat-frame.h"
 #include "grid/job/inf-job.h"
 
-G_BEGIN_DECLS
-
 #define INF_METHOD_CHAT_PAIR                                                                       \
   "chat.pair" /* job id, room id: make ready for a guest's MPI program                             \
                */
@@ -15,5 +13,3 @@ GBytes *inf_chat_pair_message_encode (guint8 kind, const guint8 job_id[INF_JOB_I
                                       const void *data, gsize size_bytes);
 GBytes *inf_chat_pair_message_decode (GBytes *bytes, guint8 kind,
                                       guint8 ret_job_id[INF_JOB_ID_SIZE_BYTES], GError **error);
-
-G_END_DECLS

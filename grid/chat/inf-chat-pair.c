@@ -342,7 +342,6 @@ check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 
 /**
  * inf_chat_pair_new:
- * @context: what the node works with
  * @server: who serves the room
  * @room_id: the room; zeros for direct messages to @server
  * @func: called with the stream, and at the end: then the pair is to be freed

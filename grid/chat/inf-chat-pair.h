@@ -3,8 +3,6 @@
 #include "grid/chat/inf-chat-charter.h"
 #include "grid/inf-job-context.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatPair:
  *
@@ -25,5 +23,3 @@ InfChatPair *inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
 void inf_chat_pair_free (InfChatPair *pair);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatPair, inf_chat_pair_free)
-
-G_END_DECLS

@@ -41,7 +41,6 @@ inf_chat_people_get (const InfChatPeople *people, const InfPeerId *id)
 
 /**
  * inf_chat_people_list:
- * @people: people
  *
  * Returns: (transfer container) (element-type InfChatMember): all of them, in no order; valid until
  *   the people change
@@ -70,7 +69,6 @@ is_called (const InfChatMember *member, const char *text)
 
 /**
  * inf_chat_people_find:
- * @people: people
  * @text: a name, or an id as it is shown; a whole id may be of somebody who is not there
  * @ret_id: (out): whose it is; left alone on failure
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID where several have that name

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatMember:
  * @id: who
@@ -41,5 +39,3 @@ void inf_chat_people_put (InfChatPeople *people, const InfPeerId *id, const char
 void inf_chat_people_remove (InfChatPeople *people, const InfPeerId *id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatPeople, inf_chat_people_free)
-
-G_END_DECLS

@@ -373,7 +373,6 @@ inf_chat_announce (InfDht *table, const char *name)
  * inf_chat_find_async:
  * @context: what nodes work with
  * @table: (nullable): with a @name, where to look first
- * @grid: its grid
  * @name: (nullable): a room's name: the search ends soon after it was found; %NULL for all rooms
  * @callback: when it is over, after some seconds at most
  * @user_data: for @callback
@@ -408,7 +407,6 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
 
 /**
  * inf_chat_find_finish:
- * @result: what the callback was given
  * @ret_is_sure: (out) (optional): whether all have answered, so that there is no other room
  *
  * Returns: (transfer full) (element-type InfChatPlace): where rooms are open

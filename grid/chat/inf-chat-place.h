@@ -8,8 +8,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_METHOD_CHAT_ROOMS                                                                      \
   "chat.rooms" /* empty, or the rooms that one serves oneself → those that the peer serves */
 /* Of one node */
@@ -59,5 +57,3 @@ GPtrArray *inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_sure);
 InfChatSeen *inf_chat_seen_new (const char *name, InfChatWay way, gint64 since_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatPlace, inf_chat_place_free)
-
-G_END_DECLS

@@ -50,7 +50,6 @@ describe_participant (InfJobContext *context, guint index, const InfPeerId *id, 
 
 /**
  * inf_chat_rank_find_open_mpi:
- * @context: what the node works with
  * @error: #INF_ERROR_UNSUPPORTED
  *
  * Returns: (transfer none) (nullable): this machine's
@@ -69,7 +68,6 @@ inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
 
 /**
  * inf_chat_rank_list_participants:
- * @context: what the node works with
  * @room: who serves the room
  * @guest: who enters it
  * @error: #INF_ERROR_NOT_FOUND
@@ -171,7 +169,6 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
 
 /**
  * inf_chat_rank_new:
- * @context: what the node works with
  * @job_id: of the pair's job network
  * @index: %INF_CHAT_ROOM_INDEX or %INF_CHAT_GUEST_INDEX
  * @participants: (element-type InfLeaseParticipant): of inf_chat_rank_list_participants()
@@ -326,7 +323,6 @@ inf_chat_rank_run_async (InfChatRank *rank, const char *command_line, const int 
 
 /**
  * inf_chat_rank_run_finish:
- * @result: what the callback was given
  * @error: #INF_ERROR_REFUSED for the command, #INF_ERROR_FAILED, #INF_ERROR_CANCELLED
  *
  * Returns: its exit status; -1 when it was not run

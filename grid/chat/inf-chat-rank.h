@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* In the job network of a pair: mpiexec and the guest's process on the guest's node, the room's on
  * the other */
 #define INF_CHAT_ROOM_INDEX 2
@@ -45,5 +43,3 @@ void inf_chat_rank_run_async (InfChatRank *rank, const char *command_line, const
 int inf_chat_rank_run_finish (GAsyncResult *result, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRank, inf_chat_rank_free)
-
-G_END_DECLS

@@ -345,7 +345,6 @@ is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
 
 /**
  * inf_chat_room_connect:
- * @room: a room
  * @guest: a number that no other connection has, above 0
  * @peer: who the way says that it is
  * @way: how it came
@@ -609,7 +608,6 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
 
 /**
  * inf_chat_room_take_order:
- * @room: a room
  * @order: from anyone: an entry of whichever server
  * @now_us: the monotonic time
  *
@@ -734,7 +732,6 @@ reach (InfChatRoom *room, Guest *guest, GVariant *body)
 
 /**
  * inf_chat_room_receive:
- * @room: a room
  * @guest: who sent it
  * @frame: from anyone
  * @now_us: the monotonic time
@@ -765,7 +762,6 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
 
 /**
  * inf_chat_room_disconnect:
- * @room: a room
  * @guest: whose connection has ended, for whatever reason
  * @now_us: the monotonic time
  */
@@ -788,7 +784,6 @@ inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
 
 /**
  * inf_chat_room_close:
- * @room: a room
  * @reason: #INF_ERROR_NOT_FOUND when there will be no such room; #INF_ERROR_UNREACHABLE when
  * another node may go on with it
  *
@@ -828,7 +823,6 @@ inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us
 
 /**
  * inf_chat_room_get_deadline:
- * @room: a room
  *
  * Returns: when to call inf_chat_room_expire(), in monotonic time; %G_MAXINT64 for never
  */
@@ -861,7 +855,6 @@ inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 
 /**
  * inf_chat_room_take:
- * @room: a room
  * @ret_action: (out) (transfer full): the next thing to be done; left alone when there is none
  *
  * Returns: whether there was one
@@ -885,7 +878,6 @@ person_clear (gpointer data)
 
 /**
  * inf_chat_room_list_people:
- * @room: a room
  *
  * Returns: (transfer full) (element-type InfChatAttendee): who is there, in the order in which they
  *   came; each member once

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* Connections at a time, of all members and of one */
 #define INF_CHAT_MAX_GUESTS 256
 #define INF_CHAT_MAX_VISITS 8
@@ -89,5 +87,3 @@ GArray *inf_chat_room_list_people (const InfChatRoom *room);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfChatAction, inf_chat_action_clear)
-
-G_END_DECLS

@@ -170,7 +170,6 @@ inf_chat_server_get_room (InfChatServer *server)
 
 /**
  * inf_chat_server_describe:
- * @server: a server
  *
  * Returns: (transfer full): the room and who is there, for those who look for it
  */
@@ -192,7 +191,6 @@ inf_chat_server_describe (InfChatServer *server)
 
 /**
  * inf_chat_server_admit:
- * @server: a server
  * @fd: (transfer full): a stream to a guest
  * @peer: who that is, as the way proves it
  * @way: how it came

@@ -4,8 +4,6 @@
 #include "grid/chat/inf-chat-place.h"
 #include "grid/chat/inf-chat-store.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChatServer:
  *
@@ -22,5 +20,3 @@ const InfChatRoom *inf_chat_server_get_room (InfChatServer *server);
 InfChatPlace *inf_chat_server_describe (InfChatServer *server);
 void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, InfChatWay way);
 gboolean inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order);
-
-G_END_DECLS

@@ -340,7 +340,6 @@ look_up (InfChatStore *store, const InfChatCharter *charter)
 
 /**
  * inf_chat_store_find_room:
- * @store: a store
  * @name: (nullable): a room's name; %NULL for any
  *
  * Returns: (transfer none) (nullable): of the rooms called so, the one that this node was in, or
@@ -360,7 +359,6 @@ inf_chat_store_find_room (InfChatStore *store, const char *name)
 
 /**
  * inf_chat_store_list_served:
- * @store: a store
  *
  * Returns: (transfer full) (element-type InfChatCharter): rooms that this node had open when it
  *   ended
@@ -381,7 +379,6 @@ inf_chat_store_list_served (InfChatStore *store)
 
 /**
  * inf_chat_store_put_room:
- * @store: a store
  * @charter: a room that this node is in
  * @is_served: whether it serves it, and will again after a restart
  */
@@ -398,7 +395,6 @@ inf_chat_store_put_room (InfChatStore *store, InfChatCharter *charter, gboolean 
 
 /**
  * inf_chat_store_add:
- * @store: a store
  * @entry: a verified entry of a room; one that is there already is left as it is
  */
 void
@@ -428,7 +424,6 @@ queue_query (InfChatStore *store, InfChatCharter *charter, const char *text, gin
 
 /**
  * inf_chat_store_load_async:
- * @store: a store
  * @charter: a room
  * @n_latest: how many entries are read besides the founder's orders
  * @callback: when it is read; see inf_chat_store_read_finish()
@@ -445,7 +440,6 @@ inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter, guint n
 
 /**
  * inf_chat_store_search_async:
- * @store: a store
  * @charter: a room
  * @text: what is looked for, in whatever case; "" for everything
  * @before_unix_us: only what was said before
@@ -464,7 +458,6 @@ inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, const
 
 /**
  * inf_chat_store_read_finish:
- * @result: what the callback was given
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (element-type InfChatEntry) (nullable): verified entries, the earliest

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_CHAT_STORE_MAX_FOUND 200
 
 /**
@@ -33,5 +31,3 @@ void inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, 
 GPtrArray *inf_chat_store_read_finish (GAsyncResult *result, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatStore, inf_chat_store_close)
-
-G_END_DECLS

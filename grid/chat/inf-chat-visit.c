@@ -908,7 +908,6 @@ inf_chat_visit_new (InfChat *chat, const char *room)
 
 /**
  * inf_chat_visit_end:
- * @visit: a visit
  *
  * Leaves the room. No event follows.
  */
@@ -975,7 +974,6 @@ find_subject (InfChatVisit *self, InfChatVerb verb, const char *whom, InfPeerId 
 
 /**
  * inf_chat_visit_say:
- * @visit: a visit
  * @verb: what is done
  * @whom: (nullable): the name or id of a member, for all but %INF_CHAT_SAID
  * @text: valid UTF-8
@@ -1025,7 +1023,6 @@ inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom, con
 
 /**
  * inf_chat_visit_type:
- * @visit: a visit
  *
  * Tells the others that something is being written.
  */

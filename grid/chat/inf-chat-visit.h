@@ -2,8 +2,6 @@
 
 #include "grid/chat/inf-chat.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CHAT_VISIT (inf_chat_visit_get_type ())
 G_DECLARE_FINAL_TYPE (InfChatVisit, inf_chat_visit, INF, CHAT_VISIT, GObject)
 
@@ -24,5 +22,3 @@ void inf_chat_visit_end (InfChatVisit *visit);
 gboolean inf_chat_visit_say (InfChatVisit *visit, InfChatVerb verb, const char *whom,
                              const char *text, GError **error);
 void inf_chat_visit_type (InfChatVisit *visit);
-
-G_END_DECLS

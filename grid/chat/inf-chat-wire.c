@@ -156,7 +156,6 @@ on_writable (int fd, GIOCondition condition, gpointer user_data)
 
 /**
  * inf_chat_wire_send:
- * @wire: a wire
  * @frame: of inf_chat_frame_encode()
  */
 void

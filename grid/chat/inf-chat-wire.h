@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatWire:
  *
@@ -26,5 +24,3 @@ void inf_chat_wire_close (InfChatWire *wire);
 void inf_chat_wire_send (InfChatWire *wire, GBytes *frame);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatWire, inf_chat_wire_close)
-
-G_END_DECLS

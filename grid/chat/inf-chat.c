@@ -425,8 +425,6 @@ inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callba
 
 /**
  * inf_chat_open_finish:
- * @chat: a chat
- * @result: what the callback was given
  * @error: #INF_ERROR_EXISTS when somebody serves a room of that name, #INF_ERROR_INVALID for the
  *   name, #INF_ERROR_REFUSED when there are too many here, #INF_ERROR_FAILED
  */
@@ -438,7 +436,6 @@ inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error)
 
 /**
  * inf_chat_close:
- * @chat: a chat
  * @name: a room
  * @error: #INF_ERROR_NOT_FOUND
  *
@@ -474,7 +471,6 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chat_new:
- * @context: what the node works with
  * @membership: its grid
  * @table: (transfer none): the grid's table, which outlasts inf_chat_stop()
  * @error: when the history can't be opened

@@ -5,8 +5,6 @@
 #include "grid/chat/inf-chat-place.h"
 #include "grid/chat/inf-chat-store.h"
 
-G_BEGIN_DECLS
-
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
 #define INF_SERVICE_CHAT "infinity-chat" /* a room's id; carries its frames */
@@ -40,5 +38,3 @@ gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
 void inf_chat_hand_over_orders (InfChat *chat, InfChatCharter *charter, const InfPeerId *server);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)
-
-G_END_DECLS

@@ -244,9 +244,7 @@ set_deadline (InfFolderClient *self, guint64 unique, gint64 deadline_us)
 
 /**
  * inf_folder_client_take_request:
- * @client: a client
  * @data: one message of the kernel's
- * @size_bytes: its length
  * @now_us: monotonic
  */
 void
@@ -365,7 +363,6 @@ take_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
 
 /**
  * inf_folder_client_take_answer:
- * @client: a client
  * @data: one message, from anyone
  * @size_bytes: its length, at most %INF_FOLDER_MAX_MESSAGE_BYTES
  *
@@ -414,7 +411,6 @@ give_up_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
 
 /**
  * inf_folder_client_expire:
- * @client: a client
  * @now_us: monotonic
  *
  * Answers in the server's place where a process must not wait for it any longer.

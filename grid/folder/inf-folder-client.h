@@ -2,8 +2,6 @@
 
 #include "grid/folder/inf-folder-message.h"
 
-G_BEGIN_DECLS
-
 /* How long a process that is killed, or closes a file, still waits for the server. */
 #define INF_FOLDER_PATIENCE_US G_USEC_PER_SEC
 
@@ -34,5 +32,3 @@ gboolean inf_folder_client_take_answer (InfFolderClient *client, const guint8 *d
 int inf_folder_client_expire (InfFolderClient *client, gint64 now_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderClient, inf_folder_client_free)
-
-G_END_DECLS

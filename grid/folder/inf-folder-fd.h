@@ -4,8 +4,6 @@
 #include <glib.h>
 #include <sys/stat.h>
 
-G_BEGIN_DECLS
-
 /* A descriptor, or a negative errno. */
 typedef int InfFolderFd;
 
@@ -29,5 +27,3 @@ inf_folder_result (gint64 returned)
 {
   return returned < 0 ? -errno : (int)returned;
 }
-
-G_END_DECLS

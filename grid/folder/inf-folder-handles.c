@@ -79,7 +79,6 @@ inf_folder_handles_free (InfFolderHandles *handles)
 
 /**
  * inf_folder_handles_add:
- * @handles: the handles
  * @node_id: a file
  * @fd: (transfer full): the same, open
  *
@@ -153,7 +152,6 @@ inf_folder_handles_are_leased (InfFolderHandles *handles, guint64 node_id)
 
 /**
  * inf_folder_handles_recall:
- * @handles: the handles
  *
  * Returns: (transfer full) (element-type InfFolderRecall): the leases that somebody has begun to
  *   wait for since the last call
@@ -182,7 +180,6 @@ inf_folder_handles_recall (InfFolderHandles *handles)
 
 /**
  * inf_folder_handles_get_lock_fd:
- * @handles: the handles
  * @handle: one of them
  * @owner_id: a process of the client
  *

@@ -5,8 +5,6 @@
 
 #include <dirent.h>
 
-G_BEGIN_DECLS
-
 typedef enum
 {
   INF_FOLDER_UNLEASED,
@@ -53,5 +51,3 @@ int inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *
                                     guint64 owner_id);
 void inf_folder_handles_unlock (InfFolderHandles *handles, InfFolderHandle *handle,
                                 guint64 owner_id);
-
-G_END_DECLS

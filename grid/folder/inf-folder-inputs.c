@@ -100,7 +100,6 @@ inf_folder_inputs_free (InfFolderInputs *inputs)
 
 /**
  * inf_folder_inputs_find:
- * @inputs: the inputs
  * @fd: a file that nobody can write to now
  *
  * Returns: (transfer none) (nullable): where all hosts have the same bytes, below their job

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* The files that were staged, of which every host has a copy. */
 typedef struct _InfFolderInputs InfFolderInputs;
 
@@ -14,5 +12,3 @@ void inf_folder_inputs_free (InfFolderInputs *inputs);
 const char *inf_folder_inputs_find (InfFolderInputs *inputs, int fd);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderInputs, inf_folder_inputs_free)
-
-G_END_DECLS

@@ -119,7 +119,6 @@ count_data_bytes (const InfFolderRequest *request)
  * inf_folder_request_decode:
  * @request: (out): its header is set on failure too, for the answer
  * @data: one message, from anyone
- * @size_bytes: its length
  *
  * Returns: 0; -EPROTO for what is no request at all; or the negative errno to answer with
  */

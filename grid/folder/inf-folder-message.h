@@ -3,8 +3,6 @@
 #include <glib.h>
 #include <linux/fuse.h>
 
-G_BEGIN_DECLS
-
 /* The messages are those of FUSE 7.31, with the differences that docs/folder.md lists. */
 #define INF_FOLDER_FUSE_MINOR 31
 #define INF_FOLDER_VERSION 1
@@ -86,5 +84,3 @@ gboolean inf_folder_request_wants_answer (const InfFolderRequest *request);
 gboolean inf_folder_request_get_handle (const InfFolderRequest *request, guint64 *ret_handle_id);
 void inf_folder_send_answer (InfFolderSendFunc send, gpointer user_data, guint64 unique, int result,
                              const void *body);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include <glib.h>
 #include <sys/types.h>
 
-G_BEGIN_DECLS
-
 /* On the job's first host, in the job network. */
 #define INF_FOLDER_PORT 7847
 /* The exit status of a client whose server broke the protocol. */
@@ -13,5 +11,3 @@ G_BEGIN_DECLS
 int inf_folder_mount (const char *path, GError **error);
 pid_t inf_folder_start_flush (const char *path);
 int inf_folder_listen (GError **error);
-
-G_END_DECLS

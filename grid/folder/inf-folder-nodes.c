@@ -145,7 +145,6 @@ drop_if_unused (gpointer id, gpointer value, gpointer user_data)
 
 /**
  * inf_folder_nodes_add:
- * @nodes: the nodes
  * @parent_id: a directory
  * @name: an entry of it, which the client is about to be told of
  * @info: what is there
@@ -234,7 +233,6 @@ open_place (InfFolderNodes *self, const Node *node)
 
 /**
  * inf_folder_nodes_open:
- * @nodes: the nodes
  * @id: from anyone
  *
  * Returns: (transfer full): an O_PATH descriptor of that very file; -ESTALE when it is unknown, or
@@ -258,7 +256,6 @@ inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
 
 /**
  * inf_folder_nodes_renew_cache:
- * @nodes: the nodes
  * @id: a file that the client is about to cache
  * @fd: the same, with a lease
  *
@@ -300,7 +297,6 @@ inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id)
 
 /**
  * inf_folder_nodes_pin:
- * @nodes: the nodes
  * @id: a node that was just added
  * @fd: (transfer full): its file, O_PATH
  */

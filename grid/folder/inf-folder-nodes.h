@@ -2,8 +2,6 @@
 
 #include "grid/folder/inf-folder-handles.h"
 
-G_BEGIN_DECLS
-
 /* The files that one client knows, by the numbers that it was given for them. */
 typedef struct _InfFolderNodes InfFolderNodes;
 
@@ -23,5 +21,3 @@ gboolean inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id);
 
 void inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd);
 gboolean inf_folder_nodes_expire_pins (InfFolderNodes *nodes);
-
-G_END_DECLS

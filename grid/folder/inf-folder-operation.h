@@ -5,8 +5,6 @@
 #include "grid/folder/inf-folder-nodes.h"
 #include "grid/folder/inf-folder-wait.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfFolderOperation:
  * @request: what is asked
@@ -28,5 +26,3 @@ typedef struct
 } InfFolderOperation;
 
 int inf_folder_operation_perform (InfFolderOperation *operation);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/folder/inf-folder-message.h"
 
-G_BEGIN_DECLS
-
 /* For one reader, twice what the job network has under way; and for all of a client together. */
 #define INF_FOLDER_AHEAD_BYTES (2 << 20)
 #define INF_FOLDER_ALL_AHEAD_BYTES (16 << 20)
@@ -24,5 +22,3 @@ void inf_folder_readahead_read (InfFolderReadahead *readahead, const InfFolderRe
 gboolean inf_folder_readahead_take_answer (InfFolderReadahead *readahead, guint64 unique,
                                            int result, const void *body);
 void inf_folder_readahead_forget (InfFolderReadahead *readahead, guint64 handle_id);
-
-G_END_DECLS

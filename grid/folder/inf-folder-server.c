@@ -166,9 +166,7 @@ forget_batch (InfFolderServer *self, const InfFolderRequest *request)
 
 /**
  * inf_folder_server_take:
- * @server: a server
  * @data: one message, from anyone
- * @size_bytes: its length
  *
  * Returns: whether the client keeps to the protocol
  */

@@ -3,8 +3,6 @@
 #include "grid/folder/inf-folder-inputs.h"
 #include "grid/folder/inf-folder-message.h"
 
-G_BEGIN_DECLS
-
 /* Serves a folder to one client, which it does not trust. The process gets SIGIO when
  * inf_folder_server_recall() is due, and has to block or ignore that signal. */
 typedef struct _InfFolderServer InfFolderServer;
@@ -19,5 +17,3 @@ void inf_folder_server_recall (InfFolderServer *server);
 int inf_folder_server_expire (InfFolderServer *server);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderServer, inf_folder_server_free)
-
-G_END_DECLS

@@ -106,7 +106,6 @@ inf_folder_stream_flush (InfFolderStream *stream)
 
 /**
  * inf_folder_stream_receive:
- * @stream: a stream
  * @take: gets each message that is complete after one read
  * @user_data: for @take
  *

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* The connection between a client and its server, cut into messages. Each begins with its length.
  */
 typedef struct _InfFolderStream InfFolderStream;
@@ -21,5 +19,3 @@ void inf_folder_stream_flush (InfFolderStream *stream);
 int inf_folder_stream_receive (InfFolderStream *stream, InfFolderTakeFunc take, gpointer user_data);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFolderStream, inf_folder_stream_free)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <fcntl.h>
 
-G_BEGIN_DECLS
-
 typedef enum
 {
   INF_FOLDER_AWAITS_LEASES, /* to be given up, so that the file can be opened for writing */
@@ -28,5 +26,3 @@ typedef struct _InfFolderWait InfFolderWait;
 InfFolderWait *inf_folder_wait_new (const InfFolderObstacle *obstacle, int event_fd);
 void inf_folder_wait_free (InfFolderWait *wait);
 gboolean inf_folder_wait_is_over (InfFolderWait *wait);
-
-G_END_DECLS

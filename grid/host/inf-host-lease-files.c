@@ -482,7 +482,6 @@ on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_look:
- * @lease: a lease
  * @call: (transfer full): answered with what lies in /job now
  * @look: what its client wants to see of that
  */
@@ -507,7 +506,6 @@ inf_host_lease_look (InfHostLease *lease, InfLinkCall *call, const InfLeaseLook 
 
 /**
  * inf_host_lease_tell_moved:
- * @lease: a lease
  * @call: (transfer full): answered with how far its files are
  */
 void

@@ -85,7 +85,6 @@ inf_host_lease_set_internet (InfHostLease *lease, const char *names,
 
 /**
  * inf_host_lease_make_sandbox:
- * @lease: a lease
  * @config: (transfer full): all but its way to the internet
  *
  * Returns: (transfer full): the sandbox, in which programs find their way out if they have one

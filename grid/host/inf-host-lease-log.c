@@ -73,7 +73,6 @@ inf_host_lease_close_log (InfHostLease *lease)
 
 /**
  * inf_host_lease_read_log:
- * @lease: a lease
  * @offset: from where
  * @max_bytes: how much at most
  * @ret_start: (out): where what is kept begins

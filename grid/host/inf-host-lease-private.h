@@ -6,8 +6,6 @@
 #include "grid/host/pay/inf-meter-host.h"
 #include "grid/internet/inf-proxy.h"
 
-G_BEGIN_DECLS
-
 struct _InfHostLease
 {
   GObject parent;
@@ -83,5 +81,3 @@ void inf_host_lease_close_internet (InfHostLease *lease);
 /* inf-host-lease-files.c */
 void inf_host_lease_drop_files (InfHostLease *lease);
 guint64 inf_host_lease_count_files (const InfLeasePrepare *prepare);
-
-G_END_DECLS

@@ -79,7 +79,6 @@ inf_host_lease_init (InfHostLease *self)
 
 /**
  * inf_host_lease_new:
- * @context: what it works with
  * @lease: what this node has signed
  * @client: where the client is; its files are fetched from there
  * @client_name: its name, for the owner
@@ -134,7 +133,6 @@ inf_host_lease_get_client_name (InfHostLease *lease)
 
 /**
  * inf_host_lease_get_program:
- * @lease: a lease
  *
  * Returns: (transfer none): the program's name, "" before the client has said it
  */
@@ -152,7 +150,6 @@ inf_host_lease_get_earned_ucredits (InfHostLease *lease)
 
 /**
  * inf_host_lease_get_end_reason:
- * @lease: a lease
  *
  * Returns: (transfer none): why this host ended it; "" unless it did
  */
@@ -179,7 +176,6 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
 
 /**
  * inf_host_lease_dup_job_path:
- * @lease: a lease
  *
  * Returns: (transfer full) (nullable): where its program writes; %NULL while there is nothing
  */
@@ -191,7 +187,6 @@ inf_host_lease_dup_job_path (InfHostLease *lease)
 
 /**
  * inf_host_lease_get_disk_bytes:
- * @lease: a lease
  *
  * Returns: what its files take on the disk, as of the last look, or will when they are here
  */
@@ -211,7 +206,6 @@ inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 
 /**
  * inf_host_lease_get_pid:
- * @lease: a lease
  *
  * Returns: the process that everything it runs is below; 0 while there is none
  */
@@ -229,7 +223,6 @@ inf_host_lease_holds_slots (InfHostLease *lease)
 
 /**
  * inf_host_lease_is_collecting:
- * @lease: a lease
  *
  * Returns: whether its client waits for the list of its outputs
  */
@@ -333,7 +326,6 @@ on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_end_async:
- * @lease: a lease
  * @reason: (nullable): why this host ends it, for the client; %NULL when the client asked
  * @callback: when nothing of it runs any more
  * @user_data: for @callback
@@ -415,7 +407,6 @@ terminate_on_all_hosts (InfHostLease *self)
 
 /**
  * inf_host_lease_withdraw_async:
- * @lease: a lease
  * @reason: why its owner wants the machine back, for the client
  * @notice_s: how long the program may keep the owner waiting; of several calls the earliest end
  * counts
@@ -466,7 +457,6 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_terminate:
- * @lease: a lease
  * @call: (transfer full): answered when its program was asked to end and has ended, or does not run
  */
 void
@@ -493,7 +483,6 @@ on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_stop:
- * @lease: a lease
  * @call: (transfer full): answered with the bill when nothing runs any more
  */
 void
@@ -531,7 +520,6 @@ on_notice_over (gpointer user_data)
 
 /**
  * inf_host_lease_take_notice:
- * @lease: a lease
  * @call: (transfer full): from another host of its job, whose owner wants the machine back
  *
  * As inf_host_lease_terminate(). From then on mpiexec does not hear of ranks that end here, so the

@@ -7,8 +7,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfHostLeaseState:
  * @INF_HOST_LEASE_SIGNED: slots are promised, nothing is here yet
@@ -88,5 +86,3 @@ void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
 gboolean inf_host_lease_end_finish (InfHostLease *lease, GAsyncResult *result, GError **error);
 
 const char *inf_host_lease_state_to_text (InfHostLeaseState state);
-
-G_END_DECLS

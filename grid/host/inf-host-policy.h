@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* From SIGTERM to the end of a program, when the owner takes the machine back. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
 #define INF_HOST_POLICY_NOTICE_S 30
@@ -87,5 +85,3 @@ void inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState
                                  const InfPublicKey *client,
                                  const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], gint64 now_unix_us,
                                  InfLeaseTerms *ret_terms);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-store-pins.h"
 
-G_BEGIN_DECLS
-
 #define INF_INPUT_CACHE_KEEP_US G_TIME_SPAN_HOUR
 
 /**
@@ -36,5 +34,3 @@ void inf_input_cache_offer (InfInputCache *cache, const InfFetchedInputs *inputs
                             guint64 room_bytes, gint64 now_us);
 void inf_input_cache_touch (InfInputCache *cache, const InfPeerId *client, gint64 now_us);
 gboolean inf_input_cache_trim (InfInputCache *cache, guint64 room_bytes, gint64 now_us);
-
-G_END_DECLS

@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLeaseDir InfLeaseDir;
 
 InfLeaseDir *inf_lease_dir_new (const char *path, GError **error);
@@ -23,5 +21,3 @@ gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins 
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseDir, inf_lease_dir_free)
-
-G_END_DECLS

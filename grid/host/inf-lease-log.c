@@ -40,7 +40,6 @@ drop (InfLeaseLog *log, guint n)
 
 /**
  * inf_lease_log_append:
- * @log: a log
  * @data: what was printed, of any kind
  * @size_bytes: the length of @data
  */
@@ -71,7 +70,6 @@ get_start (const InfLeaseLog *log)
 
 /**
  * inf_lease_log_read:
- * @log: a log
  * @offset: from where; what is kept no more is passed over
  * @max_bytes: how much at most
  * @ret_start: (out): the offset of the first byte that is kept

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LEASE_LOG_KEPT_BYTES (1024 * 1024)
 
 /**
@@ -22,5 +20,3 @@ GBytes *inf_lease_log_read (const InfLeaseLog *log, guint64 offset, gsize max_by
                             guint64 *ret_start);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseLog, inf_lease_log_free)
-
-G_END_DECLS

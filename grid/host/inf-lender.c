@@ -116,7 +116,6 @@ inf_lender_init (InfLender *self)
 
 /**
  * inf_lender_lookup:
- * @lender: the lender
  * @lease_id: 16 bytes
  *
  * Returns: (transfer none) (nullable): the lease
@@ -703,7 +702,6 @@ sweep (InfLender *self)
 
 /**
  * inf_lender_new:
- * @context: what it works with
  *
  * Returns: (transfer full): a lender that takes no job before inf_lender_set_policy() lets it
  */
@@ -740,7 +738,6 @@ inf_lender_new (InfJobContext *context)
 
 /**
  * inf_lender_set_policy:
- * @lender: the lender
  * @policy: what the owner wants; everything in it is copied but the allowed clients and what of the
  *   internet is allowed, which must outlive the lender. Leases that were signed keep their terms.
  */
@@ -756,7 +753,6 @@ inf_lender_set_policy (InfLender *lender, const InfHostPolicy *policy)
 
 /**
  * inf_lender_set_machine:
- * @lender: the lender
  * @arch: (nullable): its architecture
  * @open_mpi_version: (nullable): its Open MPI's
  * @offers: (nullable) (array zero-terminated=1): programs installed for jobs
@@ -778,7 +774,6 @@ inf_lender_set_machine (InfLender *lender, const char *arch, const char *open_mp
 
 /**
  * inf_lender_set_asker:
- * @lender: the lender
  * @func: (nullable): asked about each lease that the policy lets pass; %NULL: nobody is
  * @user_data: for @func
  */
@@ -791,7 +786,6 @@ inf_lender_set_asker (InfLender *lender, InfLeaseAskFunc func, gpointer user_dat
 
 /**
  * inf_lender_serve_request:
- * @lender: the lender
  * @call: (transfer full): a request for a lease that was kept back; decided on as if it had come
  * now
  */
@@ -815,7 +809,6 @@ inf_lender_get_slots_used (InfLender *lender)
 
 /**
  * inf_lender_list:
- * @lender: the lender
  *
  * Returns: (transfer full) (element-type InfHostLease): its leases, those that are over included
  *   until their client has closed them
@@ -848,7 +841,6 @@ has_lease_that (InfLender *lender, gboolean (*matches) (InfHostLease *))
 
 /**
  * inf_lender_is_idle:
- * @lender: the lender
  *
  * Returns: whether no job runs here, and no client is taking outputs home
  */
@@ -887,7 +879,6 @@ withdraw_all (InfLender *lender, const char *reason, guint notice_s, GAsyncReady
 
 /**
  * inf_lender_end_all_async:
- * @lender: the lender
  * @reason: for the clients
  * @callback: when nothing of any lease runs any more
  * @user_data: for @callback

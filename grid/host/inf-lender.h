@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LENDER (inf_lender_get_type ())
 G_DECLARE_FINAL_TYPE (InfLender, inf_lender, INF, LENDER, GObject)
 
@@ -50,5 +48,3 @@ void inf_lender_end_all_async (InfLender *lender, const char *reason, GAsyncRead
                                gpointer user_data);
 void inf_lender_wind_up_async (InfLender *lender, const char *reason, guint patience_ms,
                                GAsyncReadyCallback callback, gpointer user_data);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfWaitingClients InfWaitingClients;
 
 /**
@@ -22,5 +20,3 @@ guint inf_waiting_clients_count_ahead (InfWaitingClients *clients, const InfPeer
 void inf_waiting_clients_serve (InfWaitingClients *clients, InfLinkCall *call, guint max_slots);
 void inf_waiting_clients_forget (InfWaitingClients *clients, const InfPeerId *client);
 void inf_waiting_clients_offer (InfWaitingClients *clients);
-
-G_END_DECLS

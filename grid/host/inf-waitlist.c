@@ -63,7 +63,6 @@ is_passed_over (const InfWaitlist *list, const Place *place)
 
 /**
  * inf_waitlist_count_ahead:
- * @list: a list
  * @client: anybody; one without a place comes last
  *
  * Returns: the slots that go to others first
@@ -98,7 +97,6 @@ compare_places (gconstpointer a, gconstpointer b)
 
 /**
  * inf_waitlist_put:
- * @list: a list
  * @client: who waits
  * @ticket: its place
  * @slots: for how many, at most what the host has; 0 takes it off the list
@@ -128,7 +126,6 @@ inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticket, gu
 
 /**
  * inf_waitlist_advance:
- * @list: a list
  * @slots_free: slots that no lease holds
  * @now_us: monotonic time
  *

@@ -2,8 +2,6 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 /* How long free slots are kept for a client, and how long a wish lasts that is not repeated. */
 #define INF_WAITLIST_KEEP_US ((gint64)60 * G_USEC_PER_SEC)
 
@@ -21,5 +19,3 @@ void inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticke
 void inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWaitlist, inf_waitlist_free)
-
-G_END_DECLS

@@ -152,7 +152,6 @@ feed_line (InfHttpFraming *self, const char *data, gsize size_bytes)
  * inf_http_framing_feed:
  * @framing: of a message
  * @data: (array length=size_bytes): what comes next, from anyone
- * @size_bytes: its length
  *
  * Returns: how much of it belongs to the message: all, unless that is done or broken now
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef enum
 {
   INF_HTTP_FRAMING_TUNNEL,
@@ -53,5 +51,3 @@ void inf_http_framing_init (InfHttpFraming *framing, InfHttpFramingKind kind);
 gsize inf_http_framing_feed (InfHttpFraming *framing, const char *data, gsize size_bytes);
 guint64 inf_http_framing_get_opaque_bytes (const InfHttpFraming *framing);
 void inf_http_framing_skip (InfHttpFraming *framing, gsize size_bytes);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_INTERNET_POLICY_DEFAULT_PORTS "443"
 #define INF_INTERNET_POLICY_DEFAULT_RATE_BYTES_S ((guint64)10 << 20)
 #define INF_INTERNET_POLICY_DEFAULT_VOLUME_BYTES ((guint64)10 << 30)
@@ -29,5 +27,3 @@ typedef struct
   guint64 rate_bytes_s;
   guint64 volume_bytes;
 } InfInternetPolicy;
-
-G_END_DECLS

@@ -84,7 +84,6 @@ inf_outside_address_is_global (const InfAddress *address)
 
 /**
  * inf_outside_address_find_translated:
- * @address: an address
  * @ret_ipv4: (out): what a translator makes of it; left alone where there is none
  *
  * Machines without IPv4 reach the others so.

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfOutsideRoute:
  * @prefix_length: of the network that this machine has a route to and the address is in; 0: of the
@@ -30,5 +28,3 @@ gboolean inf_outside_address_find_translated (const InfAddress *address, InfAddr
 const char *inf_outside_address_find_obstacle (const InfAddress *address,
                                                const InfOutsideRoute *route,
                                                const InfAddress *members, guint n_members);
-
-G_END_DECLS

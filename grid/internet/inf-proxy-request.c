@@ -27,7 +27,6 @@ refuse_request (GError **error, const char *what)
 /**
  * inf_proxy_request_find_end:
  * @data: (array length=size_bytes): what a client has sent so far
- * @size_bytes: its length
  *
  * Returns: the length of the request's head with its empty line; 0 while that has not come
  */
@@ -204,7 +203,6 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
 
 /**
  * inf_proxy_request_make_last:
- * @request: a request
  *
  * Asks the server to close the connection after its answer, from which the client learns of it.
  */

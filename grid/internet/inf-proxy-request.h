@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PROXY_REQUEST_MAX_BYTES 16384
 
 /**
@@ -32,5 +30,3 @@ void inf_proxy_request_make_last (InfProxyRequest *request);
 void inf_proxy_request_clear (InfProxyRequest *request);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfProxyRequest, inf_proxy_request_clear)
-
-G_END_DECLS

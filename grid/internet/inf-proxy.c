@@ -596,7 +596,6 @@ inf_proxy_new (const InfInternetPolicy *policy, const char *job_names, InfProxyL
 
 /**
  * inf_proxy_set_members:
- * @proxy: a proxy
  * @members: (transfer full) (element-type InfAddress): where the grid's members are, this one too:
  *   no request goes there from now on
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfProxyLogFunc:
  * @line: what is worth a line in the owner's log, without its end
@@ -29,5 +27,3 @@ InfProxy *inf_proxy_new (const InfInternetPolicy *policy, const char *job_names,
 void inf_proxy_set_members (InfProxy *proxy, GArray *members);
 void inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections);
 void inf_proxy_stop (InfProxy *proxy);
-
-G_END_DECLS

@@ -65,7 +65,6 @@ inf_relay_budget_is_used_up (InfRelayBudget *budget)
 
 /**
  * inf_relay_budget_take:
- * @budget: a budget
  * @size_bytes: what was received
  * @now_us: the time by a monotonic clock
  *
@@ -96,7 +95,6 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
 
 /**
  * inf_relay_charge:
- * @relay: a relay
  * @size_bytes: what is to be taken from its budget
  *
  * Waits until as much may pass.

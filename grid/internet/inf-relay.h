@@ -2,8 +2,6 @@
 
 #include "grid/internet/inf-http-framing.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfRelayBudget:
  *
@@ -56,5 +54,3 @@ typedef enum
 gboolean inf_relay_charge (const InfRelay *relay, gsize size_bytes);
 InfRelayEnd inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind);
 gboolean inf_relay_await_request (const InfRelay *relay);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfExecutable:
  * @machine: the processor that it is for, as ELF numbers them
@@ -30,5 +28,3 @@ void inf_executable_free (InfExecutable *self);
 gboolean inf_library_name_is_plain (const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExecutable, inf_executable_free)
-
-G_END_DECLS

@@ -73,7 +73,6 @@ inf_file_list_unref (InfFileList *list)
 
 /**
  * inf_file_list_add:
- * @list: a list
  * @path: relative to /job
  * @kind: what it is
  *
@@ -160,7 +159,6 @@ inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
 
 /**
  * inf_file_list_add_missing:
- * @list: a list
  * @path: relative to /job; any bytes
  * @reason: why it can't be listed
  */
@@ -253,7 +251,6 @@ inf_link_target_resolve (const char *path, const char *target)
 
 /**
  * inf_file_list_count_bytes:
- * @list: a list
  *
  * Returns: how much its files have together; %G_MAXUINT64 when it is more than that
  */
@@ -271,7 +268,6 @@ inf_file_list_count_bytes (const InfFileList *list)
 
 /**
  * inf_file_list_fits_message:
- * @list: a list
  *
  * Returns: whether it is small enough to be sent inline; otherwise it is sent as a stored object
  */

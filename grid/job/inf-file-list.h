@@ -5,8 +5,6 @@
 #include <glib.h>
 #include <time.h>
 
-G_BEGIN_DECLS
-
 /* One of the kinds of grid/lease/inf-job-messages.h; a list is a file by itself. */
 #define INF_KIND_FILE_LIST 117
 
@@ -127,5 +125,3 @@ GBytes *inf_file_list_encode (InfFileList *list);
 InfFileList *inf_file_list_decode (GBytes *bytes, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileList, inf_file_list_unref)
-
-G_END_DECLS

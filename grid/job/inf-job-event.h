@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfJobActionType:
  * @INF_JOB_ACTION_PLAN: find hosts (not those of inf_job_is_excluded()); answer PLANNED or
@@ -198,5 +196,3 @@ InfError inf_job_event_code_for (const GError *error);
 const char *inf_job_action_type_to_text (InfJobActionType type);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobAction, inf_job_action_free)
-
-G_END_DECLS

@@ -7,7 +7,6 @@
 /**
  * inf_job_host_new:
  * @peer_id: who it is
- * @name: its name
  * @slots: slots to lease
  * @price_ucredits: per node·second
  *
@@ -45,7 +44,6 @@ inf_job_host_unref (InfJobHost *host)
 
 /**
  * inf_job_host_to_variant:
- * @host: a host
  *
  * Returns: (transfer floating): of type %INF_JOB_HOST_TYPE
  */

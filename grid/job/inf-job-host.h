@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* peer id, name, index, slots, price, lease, lease id, lost, dead, spent, attempt, round, note */
 #define INF_JOB_HOST_TYPE "(aysuutyaybbtuus)"
 
@@ -76,5 +74,3 @@ GVariant *inf_job_host_to_variant (const InfJobHost *host);
 InfJobHost *inf_job_host_from_variant (GVariant *value);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_job_host_unref)
-
-G_END_DECLS

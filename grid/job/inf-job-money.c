@@ -39,7 +39,6 @@ inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 uc
 
 /**
  * inf_job_get_spent_ucredits:
- * @job: a job
  *
  * Returns: what all hosts of all attempts were paid
  */
@@ -71,7 +70,6 @@ sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
 
 /**
  * inf_job_describe_spent:
- * @job: a job
  *
  * Returns: (transfer floating): `a(st)`: its hosts, and those of earlier attempts that were paid,
  *   with what each got in all; that adds up to inf_job_get_spent_ucredits()
@@ -103,7 +101,6 @@ inf_job_describe_spent (const InfJob *job)
 
 /**
  * inf_job_get_worst_case_ucredits:
- * @job: a job
  *
  * Returns: what all attempts that it may still make and has made cost together, at most; 0 before a
  *   plan was made
@@ -124,7 +121,6 @@ inf_job_get_worst_case_ucredits (const InfJob *job)
 
 /**
  * inf_job_get_price_ucredits:
- * @job: a job
  *
  * Returns: what its hosts cost together, in micro-credits per second; 0 while none are leased
  */

@@ -2,8 +2,6 @@
 
 #include "grid/job/inf-job.h"
 
-G_BEGIN_DECLS
-
 /* What the attempt that is ending leads to. */
 typedef enum
 {
@@ -127,5 +125,3 @@ GVariant *inf_job_cause_of_host (const char *code, const InfJobHost *host, const
 GVariant *inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host,
                                  const InfJobEvent *event);
 GVariant *inf_job_cause_of_exit (int status, const char *last_words);
-
-G_END_DECLS

@@ -55,7 +55,6 @@ phase (const InfJob *job)
 
 /**
  * inf_job_reason_of_loss:
- * @job: a job
  * @host: one of its hosts
  * @event: that it died, was cut off, or stopped the job
  *
@@ -170,7 +169,6 @@ inf_job_cause_of_exit (int status, const char *last_words)
 
 /**
  * inf_job_get_reason:
- * @job: a job
  *
  * Returns: (transfer none) (nullable): why it waits in the queue, failed or was cancelled
  */
@@ -182,7 +180,6 @@ inf_job_get_reason (const InfJob *job)
 
 /**
  * inf_job_get_error_code:
- * @job: a job
  *
  * Returns: what kind of reason inf_job_get_reason() is. %INF_ERROR_BAD_DATA, %INF_ERROR_NO_HOSTS,
  *   %INF_ERROR_NO_CREDITS and %INF_ERROR_REFUSED are worth telling apart; a program or a host that
@@ -232,7 +229,6 @@ inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cau
 
 /**
  * inf_job_get_cause:
- * @job: a job
  *
  * Returns: (transfer none) (nullable): inf_job_get_reason() for programs, `a{sv}`: docs/causes.md
  */

@@ -95,7 +95,6 @@ inf_job_get_id (const InfJob *job)
 
 /**
  * inf_job_get_id_text:
- * @job: a job
  *
  * Returns: (transfer none): 26 characters of base32
  */
@@ -107,7 +106,6 @@ inf_job_get_id_text (const InfJob *job)
 
 /**
  * inf_job_dup_short_id:
- * @job: a job
  *
  * Returns: (transfer full): the beginning of the id, as people see and type it
  */
@@ -163,7 +161,6 @@ inf_job_get_end_state (const InfJob *job)
 
 /**
  * inf_job_get_unkept:
- * @job: a job
  *
  * Returns: (transfer none) (nullable): why its result is not on the disk, though the job is over;
  *   %NULL when it is, or when there is none. inf_job_store_put() writes it beside the record
@@ -191,7 +188,6 @@ inf_job_get_submitted_unix_us (const InfJob *job)
 
 /**
  * inf_job_get_ended_unix_us:
- * @job: a job
  *
  * Returns: when nothing was left to do but to keep its result; 0 before
  */
@@ -203,7 +199,6 @@ inf_job_get_ended_unix_us (const InfJob *job)
 
 /**
  * inf_job_shift_times:
- * @job: a job
  * @step_us: how far the calendar clock has stepped; negative if backward
  *
  * Moves all timestamps of the job, so that the durations computed from them stay correct.
@@ -231,7 +226,6 @@ inf_job_get_attempt (const InfJob *job)
 
 /**
  * inf_job_get_round:
- * @job: a job
  *
  * Returns: how often it has been planned; a new attempt and a refused lease both lead to a new
  * round
@@ -244,7 +238,6 @@ inf_job_get_round (const InfJob *job)
 
 /**
  * inf_job_get_step:
- * @job: a job
  * @step: a state before the final ones
  *
  * Returns: (transfer none): when @step was last entered and left
@@ -258,7 +251,6 @@ inf_job_get_step (const InfJob *job, InfJobState step)
 
 /**
  * inf_job_get_hosts:
- * @job: a job
  *
  * Returns: (transfer none) (element-type InfJobHost): the present or last round's hosts, rank 0's
  *   first
@@ -271,7 +263,6 @@ inf_job_get_hosts (const InfJob *job)
 
 /**
  * inf_job_get_past_hosts:
- * @job: a job
  *
  * Returns: (transfer none) (element-type InfJobHost): the hosts of earlier rounds
  */
@@ -283,7 +274,6 @@ inf_job_get_past_hosts (const InfJob *job)
 
 /**
  * inf_job_get_host:
- * @job: a job
  * @peer_id: a peer
  *
  * Returns: (transfer none) (nullable): it as a host of the present round
@@ -302,7 +292,6 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
 
 /**
  * inf_job_get_excluded:
- * @job: a job
  *
  * Returns: (transfer none) (element-type InfPeerId): all for whom inf_job_is_excluded() holds
  */
@@ -314,7 +303,6 @@ inf_job_get_excluded (const InfJob *job)
 
 /**
  * inf_job_is_excluded:
- * @job: a job
  * @peer_id: a peer
  *
  * Returns: whether the plan must do without it, as it refused or spoiled an attempt
@@ -339,7 +327,6 @@ inf_job_get_progress (const InfJob *job)
 
 /**
  * inf_job_get_progress_text:
- * @job: a job
  *
  * Returns: (nullable): what is going on, in one line: how far its files are while they move, else
  * the program's own words
@@ -387,7 +374,6 @@ inf_job_set_log_path (InfJob *job, const char *path)
 
 /**
  * inf_job_get_copied_to:
- * @job: a job
  *
  * Returns: (nullable): the directory that its outputs were copied to; %NULL when they are in its
  *   result alone
@@ -400,7 +386,6 @@ inf_job_get_copied_to (const InfJob *job)
 
 /**
  * inf_job_get_notice:
- * @job: a job
  *
  * Returns: (nullable): what its submitter should know of its result, one message per line: what is
  *   missing, was replaced, or could not be written
@@ -450,7 +435,6 @@ count_answers (const InfJob *job)
 
 /**
  * inf_job_dup_state_text:
- * @job: a job
  *
  * Returns: (transfer full): one line for people: where it stands and why
  */
@@ -501,7 +485,6 @@ or_empty (const char *text)
 
 /**
  * inf_job_to_variant:
- * @job: a job
  *
  * Returns: (transfer floating): all of it but its spec and what only counts while the node runs;
  *   of type %INF_JOB_TYPE

@@ -382,7 +382,6 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
 
 /**
  * inf_job_spec_to_dictionary:
- * @spec: a spec
  *
  * Returns: (transfer floating): of type "a{sv}", with every key that applies
  */

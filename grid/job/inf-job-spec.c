@@ -29,7 +29,6 @@ inf_program_kind_from_text (const char *text, InfProgramKind *ret_kind)
 
 /**
  * inf_job_object_is_known:
- * @object: an object
  *
  * Returns: whether its content has been hashed
  */
@@ -139,7 +138,6 @@ inf_job_spec_unref (InfJobSpec *spec)
 
 /**
  * inf_job_spec_add_input:
- * @spec: a spec
  * @name: its name below /job
  * @path: (nullable): where the submitter has it
  *
@@ -274,7 +272,6 @@ matches_any (char **patterns, const char *path)
 
 /**
  * inf_job_spec_is_restart_file:
- * @spec: a spec
  * @path: relative to /job
  *
  * Returns: whether the next attempt starts with what an attempt left there
@@ -287,7 +284,6 @@ inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path)
 
 /**
  * inf_job_spec_wants_output:
- * @spec: a spec
  * @path: relative to /job
  *
  * Returns: whether the submitter wants @path brought home
@@ -309,7 +305,6 @@ object_digest (const InfJobObject *object)
 
 /**
  * inf_job_spec_to_variant:
- * @spec: a spec
  *
  * Returns: (transfer floating): of type %INF_JOB_SPEC_TYPE
  */

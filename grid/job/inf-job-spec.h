@@ -5,8 +5,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /* kind, program, (sha256, size), args, inputs (name, path, sha256, size), outputs, name, to, nodes,
  * slots per node, memory, time limit, maximum price, retries, wait for hosts, internet, and by name
  * what few jobs have */
@@ -44,7 +42,6 @@ typedef enum
 /**
  * InfJobObject:
  * @sha256: the object's id: the SHA-256 of its content
- * @size_bytes: its length
  *
  * A file by content. All zero until staging has put the file into the store.
  */
@@ -188,5 +185,3 @@ gboolean inf_program_kind_from_text (const char *text, InfProgramKind *ret_kind)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSpec, inf_job_spec_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobInput, inf_job_input_free)
-
-G_END_DECLS

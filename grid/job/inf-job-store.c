@@ -88,7 +88,6 @@ inf_job_store_unref (InfJobStore *store)
 
 /**
  * inf_job_store_next_name:
- * @store: a store
  * @base: what the name begins with, as inf_job_spec_base_name() gives
  * @error: #INF_ERROR_FAILED
  *
@@ -157,7 +156,6 @@ forget_parts_of (InfJobStore *store, InfJob *job, GError **error)
 
 /**
  * inf_job_store_put:
- * @store: a store
  * @job: a job, new or known
  * @error: as inf_db_fail()
  *
@@ -265,7 +263,6 @@ decode_row (const Row *row, GError **error)
 
 /**
  * inf_job_rows_read:
- * @rows: rows
  * @index: which
  *
  * One damaged row must not hide the others, nor keep the node from starting: it is told of and
@@ -354,7 +351,6 @@ name_candidates (GPtrArray *jobs)
 
 /**
  * inf_job_store_get:
- * @store: a store
  * @text: a job's name, its id, or the beginning of either
  * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_INVALID when several jobs begin so, naming some
  *
@@ -429,7 +425,6 @@ count_jobs (InfJobStore *store, const char *filter, guint *ret_total, GError **e
 
 /**
  * inf_job_store_select:
- * @store: a store
  * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for those that have not ended, or a state's
  *   text
  * @offset: how many to pass over
@@ -457,7 +452,6 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
 
 /**
  * inf_job_store_remove:
- * @store: a store
  * @job: a finished job
  * @error: #INF_ERROR_INVALID when it is not finished, #INF_ERROR_FAILED
  *
@@ -563,7 +557,6 @@ inf_job_part_free (InfJobPart *part)
 
 /**
  * inf_job_store_put_part:
- * @store: a store
  * @part: what a host brought home
  * @error: as inf_db_fail()
  *
@@ -590,7 +583,6 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
 
 /**
  * inf_job_store_list_parts:
- * @store: a store
  * @job_id: (nullable): a whole id; %NULL: of all jobs
  * @error: #INF_ERROR_FAILED
  *
@@ -662,8 +654,6 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
 
 /**
  * inf_job_store_list_earlier_parts:
- * @store: a store
- * @job: a job
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable) (element-type InfJobPart): what the attempts brought home

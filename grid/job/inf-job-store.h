@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_JOB_FILTER_ALL ""
 #define INF_JOB_FILTER_ACTIVE "active"
 
@@ -66,5 +64,3 @@ void inf_job_rows_free (InfJobRows *rows);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobPart, inf_job_part_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobRows, inf_job_rows_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStore, inf_job_store_unref)
-
-G_END_DECLS

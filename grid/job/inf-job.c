@@ -540,7 +540,6 @@ dispatch (InfJobTurn *turn, const InfJobEvent *event)
 
 /**
  * inf_job_handle:
- * @job: a job
  * @now_us: the monotonic time
  * @unix_us: the time of day, for the record
  * @event: what happened
@@ -563,7 +562,6 @@ inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *e
 
 /**
  * inf_job_get_deadline_us:
- * @job: a job
  *
  * Returns: the monotonic time at which %INF_JOB_EVENT_TICK is due; %G_MAXINT64: never
  */

@@ -7,8 +7,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* id, name, state, attempt, round, refusals, submitted, ended; steps (began, ended); hosts; past
  * hosts; excluded peers; (outcome, code, reason, problem's code, problem, stopping, metered,
  * exited); (progress, text, summary); (worst case, exit status, log path) */
@@ -116,5 +114,3 @@ const char *inf_job_state_to_text (InfJobState state);
 gboolean inf_job_state_from_text (const char *text, InfJobState *ret_state);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_job_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/job/inf-file-list.h"
 
-G_BEGIN_DECLS
-
 /* Decides which files of a job belong to its result. This runs on the submitter, because a host
  * can list anything. All paths are relative to /job; inf_job_pattern_matches() describes patterns.
  */
@@ -14,5 +12,3 @@ gboolean inf_output_filter_names_exactly (char **patterns, const char *path);
 gboolean inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list);
 InfFileList *inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list,
                                       gboolean use_patterns);
-
-G_END_DECLS

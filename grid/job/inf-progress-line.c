@@ -124,9 +124,7 @@ report_line (InfProgressParser *parser, gboolean is_cut)
 
 /**
  * inf_progress_parser_feed:
- * @parser: a parser
  * @data: (array length=size_bytes): what was read; may begin and end anywhere
- * @size_bytes: its length
  *
  * Calls the parser's function for every line that is complete by now.
  */
@@ -158,7 +156,6 @@ inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsize siz
 
 /**
  * inf_progress_parser_finish:
- * @parser: a parser
  *
  * The output has ended: a last line without its end counts too.
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PROGRESS_LINE_MAX_BYTES 4096
 #define INF_PROGRESS_TEXT_MAX_BYTES 256
 
@@ -48,5 +46,3 @@ void inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsiz
 void inf_progress_parser_finish (InfProgressParser *parser);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProgressParser, inf_progress_parser_free)
-
-G_END_DECLS

@@ -127,7 +127,6 @@ inf_task_catalogue_describe_task (const InfTaskCatalogue *catalogue, const char 
 
 /**
  * inf_task_catalogue_dup_names:
- * @catalogue: a catalogue
  *
  * Returns: (transfer full): the names of all tasks, for people; "" where there are none
  */
@@ -144,7 +143,6 @@ inf_task_catalogue_dup_names (const InfTaskCatalogue *catalogue)
 
 /**
  * inf_task_catalogue_describe:
- * @catalogue: a catalogue
  * @language: of the texts, such as "de" or "de_AT"; "" for English
  *
  * Returns: (transfer floating): "aa{sv}", by name, each as inf_task_form_describe()

@@ -478,7 +478,6 @@ describe_parameter (const InfTaskForm *form, const Parameter *parameter, const c
 
 /**
  * inf_task_form_describe:
- * @form: a form
  * @language: of the texts, such as "de" or "de_AT"; "" for English
  *
  * Returns: (transfer floating): the a{sv} of a task that the D-Bus contract documents

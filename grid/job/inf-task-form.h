@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_TASK_FORM_MAX_SIZE_BYTES 65536
 #define INF_TASK_FORM_MAX_PARAMETERS 32
 #define INF_TASK_FORM_MAX_CHOICES 64
@@ -20,5 +18,3 @@ gboolean inf_task_form_uses_internet (const InfTaskForm *form);
 GVariant *inf_task_form_describe (const InfTaskForm *form, const char *language);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskForm, inf_task_form_free)
-
-G_END_DECLS

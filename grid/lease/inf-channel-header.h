@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_EXEC_MAX_COMMAND_BYTES 65536
 
 /**
@@ -50,5 +48,3 @@ GBytes *inf_net_header_encode (const InfNetHeader *header);
 gboolean inf_net_header_decode (InfNetHeader *header, GBytes *bytes, GError **error);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfExecHeader, inf_exec_header_clear)
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLeaseChecked:
  * @unreachable: (nullable): a participant of the job that the host cannot reach; %NULL if it
@@ -151,5 +149,3 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseLook, inf_lease_look_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePayload, inf_lease_payload_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStop, inf_lease_stop_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStopped, inf_lease_stopped_clear)
-
-G_END_DECLS

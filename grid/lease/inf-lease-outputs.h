@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLeaseOutputs:
  * @lease_id: the lease
@@ -32,5 +30,3 @@ gboolean inf_lease_outputs_decode (InfLeaseOutputs *outputs, GBytes *bytes,
                                    const InfPublicKey *host, GError **error);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseOutputs, inf_lease_outputs_clear)
-
-G_END_DECLS

@@ -8,8 +8,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LEASE_MAX_PARTICIPANTS (INF_JOB_SPEC_MAX_NODES + 1)
 #define INF_LEASE_MAX_ADDRESSES 16
 
@@ -95,5 +93,3 @@ void inf_lease_participant_free (InfLeaseParticipant *participant);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePrepare, inf_lease_prepare_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePrepared, inf_lease_prepared_clear)
-
-G_END_DECLS

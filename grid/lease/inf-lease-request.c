@@ -53,7 +53,6 @@ text_or_null (const char *text)
 
 /**
  * inf_lease_request_encode:
- * @request: a request
  *
  * Returns: (transfer full): the request as it travels
  */

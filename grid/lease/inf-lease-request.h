@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LEASE_MAX_SLOTS 65536
 #define INF_LEASE_MAX_DURATION_US ((gint64)31 * 24 * 3600 * G_USEC_PER_SEC)
 /* A lease outlives the program by what staging, collecting and settling may take. */
@@ -51,5 +49,3 @@ gboolean inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GErr
 gboolean inf_open_mpi_is_of_series (const char *version, const char *series);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseRequest, inf_lease_request_clear)
-
-G_END_DECLS

@@ -165,7 +165,6 @@ inf_lease_get_terms (const InfLease *lease)
 
 /**
  * inf_lease_get_bytes:
- * @lease: a lease
  *
  * Returns: (transfer none): the bytes that were signed, as they travel and are stored
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLeaseTerms:
  * @lease_id: random, chosen by the host
@@ -50,5 +48,3 @@ gboolean inf_lease_verify (const InfLease *lease, const InfPublicKey *host,
                            GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLease, inf_lease_unref)
-
-G_END_DECLS

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-G_BEGIN_DECLS
-
 /* Copies an "ay" of exactly @size_bytes. */
 static inline gboolean
 inf_message_get_fixed (GVariant *value, void *ret_data, gsize size_bytes, const char *what,
@@ -33,5 +31,3 @@ inf_message_invalid (GError **error, const char *text)
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, text);
   return FALSE;
 }
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_UCREDITS_PER_CREDIT G_GUINT64_CONSTANT (1000000)
 
 /* Every amount fits a signed 64-bit integer, which is what SQLite and D-Bus keep. */
@@ -17,5 +15,3 @@ guint64 inf_price_cost (guint64 price_ucredits, guint64 served_ms);
 guint64 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits);
 guint64 inf_ucredits_add (guint64 a, guint64 b);
 char *inf_ucredits_to_text (gint64 ucredits);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSlotWish:
  * @ticket: the waiting job's place in line, the same at every host; lower ones come first
@@ -35,5 +33,3 @@ GBytes *inf_slot_wish_encode (const InfSlotWish *wish);
 gboolean inf_slot_wish_decode (InfSlotWish *wish, GBytes *bytes, GError **error);
 GBytes *inf_slot_offer_encode (const InfSlotOffer *offer);
 gboolean inf_slot_offer_decode (InfSlotOffer *offer, GBytes *bytes, GError **error);
-
-G_END_DECLS

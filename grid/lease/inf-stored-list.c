@@ -5,7 +5,6 @@
 
 /**
  * inf_stored_list_put:
- * @store: a store
  * @pins: gets the object
  * @list: a list, as inf_file_list_encode() takes
  * @ret_object: (out): the object; left alone on failure
@@ -28,7 +27,6 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
 
 /**
  * inf_stored_list_get:
- * @store: a store
  * @object: a list that is there, from anyone
  * @error: as inf_file_list_decode(), or what the store says
  *

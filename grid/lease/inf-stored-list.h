@@ -3,12 +3,8 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-file-list.h"
 
-G_BEGIN_DECLS
-
 /* Lists of files that no message has room for: objects, fetched like any other. These block. */
 
 gboolean inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
                               InfJobObject *ret_object, GError **error);
 InfFileList *inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfVoucher:
  * @lease_id: the lease it pays
@@ -65,5 +63,3 @@ gboolean inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, G
 GBytes *inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *client);
 gboolean inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
                                 GError **error);
-
-G_END_DECLS

@@ -2,12 +2,8 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 #define INF_KIND_ACCOUNT_HEAD 222
 
 GPtrArray *inf_account_head_open (GBytes *head, const InfPeerId *account, GError **error);
 GBytes *inf_account_head_advance (GBytes *head, GBytes *entry, const InfPeerId *account,
                                   GError **error);
-
-G_END_DECLS

@@ -114,7 +114,6 @@ apply_amount (InfAccount *account, InfAccountSubject *subject, InfEntryKind kind
 
 /**
  * inf_account_prepare:
- * @account: an account
  * @subject: how the entry's lease, or grant, stands
  * @entry: (inout): kind and amount are read; number, balance, escrowed and previous are set
  * @error: as inf_account_apply()

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfAccount:
  * @number: the last entry's number; 0: none yet
@@ -51,5 +49,3 @@ gboolean inf_account_prepare (const InfAccount *account, const InfAccountSubject
                               InfEntry *entry, GError **error);
 gboolean inf_account_apply (InfAccount *account, InfAccountSubject *subject, const InfEntry *entry,
                             const guint8 hash[INF_SHA256_SIZE_BYTES], GError **error);
-
-G_END_DECLS

@@ -125,7 +125,6 @@ inf_entry_hash (GBytes *bytes, guint8 ret_hash[INF_SHA256_SIZE_BYTES])
 
 /**
  * inf_entry_kind_name:
- * @kind: a kind
  *
  * Returns: (transfer none): "grant", "escrow", "release", "pay" or "earn"
  */

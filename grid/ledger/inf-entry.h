@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_ENTRY_ID_SIZE_BYTES 16
 #define INF_ENTRY_REFERENCE_SIZE_BYTES 32
 
@@ -68,5 +66,3 @@ gboolean inf_entry_verify (const InfEntry *entry, GBytes *bytes);
 void inf_entry_hash (GBytes *bytes, guint8 ret_hash[INF_SHA256_SIZE_BYTES]);
 
 const char *inf_entry_kind_name (InfEntryKind kind);
-
-G_END_DECLS

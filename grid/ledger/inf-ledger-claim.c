@@ -101,7 +101,6 @@ fail_closed (const Claim *claim, GError **error)
 
 /**
  * inf_ledger_record_earned:
- * @ledger: a ledger
  * @claim: a verified voucher, or the bill, and the lease it is for
  * @error: #INF_ERROR_EXISTS: the lease is closed already; #INF_ERROR_INVALID: less than is recorded
  *   already, or other than was billed; #INF_ERROR_FAILED
@@ -170,7 +169,6 @@ append_earned (InfLedger *ledger, Claim *claim, guint64 amount_ucredits, gint64 
 
 /**
  * inf_ledger_close_earned:
- * @ledger: a ledger
  * @lease_id: a lease that something is recorded for
  * @amount_ucredits: what it earned: the settlement's amount, or the bill's when the client is gone
  *   for good
@@ -217,7 +215,6 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
 
 /**
  * inf_ledger_get_closed_earned:
- * @ledger: a ledger
  * @lease_id: a lease
  * @ret_amount_ucredits: (out): what it earned; left alone when it is not closed
  *
@@ -250,7 +247,6 @@ inf_ledger_claim_free (InfLedgerClaim *claim)
 
 /**
  * inf_ledger_list_claims:
- * @ledger: a ledger
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable) (element-type InfLedgerClaim): the leases that something is

@@ -122,7 +122,6 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
 
 /**
  * inf_ledger_escrow:
- * @ledger: a ledger
  * @escrows: (array length=n_escrows): what to set aside; an amount of 0 (a lease that costs
  *   nothing) is kept track of too
  * @n_escrows: their number
@@ -169,7 +168,6 @@ fail_closed (const Escrow *escrow, GError **error)
 
 /**
  * inf_ledger_raise_escrow:
- * @ledger: a ledger
  * @lease_id: a lease that credits are set aside for
  * @total_ucredits: what is to be set aside for it in all; not more than now changes nothing
  * @now_unix_us: the time
@@ -199,7 +197,6 @@ inf_ledger_raise_escrow (InfLedger *ledger, const guint8 *lease_id, guint64 tota
 
 /**
  * inf_ledger_note_signed:
- * @ledger: a ledger
  * @lease_id: a lease that credits are set aside for
  * @cumulative_ucredits: of the voucher that is about to be sent; 0 (a free lease) promises
  *   nothing, and needs no escrow
@@ -282,7 +279,6 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
 
 /**
  * inf_ledger_settle_paid:
- * @ledger: a ledger
  * @lease_id: a lease that credits are set aside for
  * @amount_ucredits: what it cost
  * @settlement: (nullable): the signed settlement, kept until inf_ledger_settlement_delivered()
@@ -308,7 +304,6 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
 
 /**
  * inf_ledger_release:
- * @ledger: a ledger
  * @lease_id: a lease under which nothing was paid
  * @now_unix_us: the time
  * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_EXISTS: it is settled already, and cost something;
@@ -338,7 +333,6 @@ inf_ledger_release (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_u
 
 /**
  * inf_ledger_settlement_delivered:
- * @ledger: a ledger
  * @lease_id: a lease whose settlement the host has confirmed
  * @error: #INF_ERROR_FAILED
  */
@@ -374,7 +368,6 @@ inf_ledger_settlement_free (InfLedgerSettlement *settlement)
 
 /**
  * inf_ledger_list_escrows:
- * @ledger: a ledger
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable) (element-type InfLedgerEscrow): the leases that are neither
@@ -412,7 +405,6 @@ inf_ledger_list_escrows (InfLedger *ledger, GError **error)
 
 /**
  * inf_ledger_list_settlements:
- * @ledger: a ledger
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable) (element-type InfLedgerSettlement): the settlements that are

@@ -6,7 +6,6 @@
 
 /**
  * inf_ledger_list_history:
- * @ledger: a ledger
  * @offset: how many of the newest entries to pass over
  * @limit: how many to list, at most %INF_LEDGER_MAX_HISTORY
  * @error: #INF_ERROR_CORRUPT, #INF_ERROR_FAILED
@@ -45,7 +44,6 @@ inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **
 
 /**
  * inf_ledger_dup_last_entry:
- * @ledger: a ledger
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_CORRUPT, #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the newest entry, as it was signed
@@ -174,7 +172,6 @@ check_escrows (InfLedger *ledger, Replay *replay, GError **error)
 
 /**
  * inf_ledger_verify:
- * @ledger: a ledger
  * @error: #INF_ERROR_CORRUPT, with the number of the last good entry; #INF_ERROR_FAILED
  *
  * Reads every entry, checks its signature, its place in the chain and the rules, and that the

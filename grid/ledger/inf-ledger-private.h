@@ -4,8 +4,6 @@
 #include "grid/ledger/inf-account.h"
 #include "grid/ledger/inf-ledger.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfLedger:
  * @db: the file, locked for as long as the ledger is open; %NULL once it is closed
@@ -33,5 +31,3 @@ gboolean inf_ledger_begin (InfLedger *ledger, GError **error);
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);
 gboolean inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entry,
                             GError **error);
-
-G_END_DECLS

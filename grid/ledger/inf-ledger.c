@@ -231,7 +231,6 @@ inf_ledger_unref (InfLedger *ledger)
 
 /**
  * inf_ledger_get_path:
- * @ledger: a ledger
  *
  * Returns: (transfer none): its file
  */
@@ -243,7 +242,6 @@ inf_ledger_get_path (InfLedger *ledger)
 
 /**
  * inf_ledger_serialize:
- * @ledger: a ledger
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): what a file of it would hold, its journal included
@@ -256,7 +254,6 @@ inf_ledger_serialize (InfLedger *ledger, GError **error)
 
 /**
  * inf_ledger_set_changed:
- * @ledger: a ledger
  * @changed: (nullable): hears of new entries from now on, instead of who did before
  * @user_data: for @changed
  */
@@ -417,7 +414,6 @@ append_grant (InfLedger *ledger, InfEntry *entry, GError **error)
 
 /**
  * inf_ledger_grant:
- * @ledger: a ledger
  * @grid_id: the grid of the certificate, 32 bytes
  * @serial: the certificate's serial
  * @amount_ucredits: its welcome grant; 0 books nothing

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLedger InfLedger;
 
 #define INF_LEDGER_MAX_HISTORY 1000
@@ -130,5 +128,3 @@ void inf_ledger_claim_free (InfLedgerClaim *claim);
 void inf_ledger_settlement_free (InfLedgerSettlement *settlement);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLedger, inf_ledger_close)
-
-G_END_DECLS

@@ -98,7 +98,6 @@ finish_call (InfAgentCall *self)
  * inf_agent_call_parse:
  * @self: a call without a request
  * @request: (array length=size_bytes): what an agent sent
- * @size_bytes: its length
  * @error: #INF_ERROR_INVALID
  *
  * Returns: whether @request names a host of the job network and a command line
@@ -247,7 +246,6 @@ inf_agent_call_abandon (InfAgentCall *self)
 
 /**
  * inf_agent_call_get_host_index:
- * @self: a call
  *
  * Returns: the participant on which the command is wanted
  */
@@ -259,7 +257,6 @@ inf_agent_call_get_host_index (InfAgentCall *self)
 
 /**
  * inf_agent_call_get_command_line:
- * @self: a call
  *
  * Returns: (transfer none): the command as mpiexec wrote it, meant for a shell: to be sent to the
  *   host, which reads it with inf_daemon_command_read()
@@ -272,7 +269,6 @@ inf_agent_call_get_command_line (InfAgentCall *self)
 
 /**
  * inf_agent_call_steal_fd:
- * @self: a call
  * @stream: 0, 1 or 2
  *
  * Returns: (transfer full): the agent's in, out or err; -1 when it was taken before. They may
@@ -291,7 +287,6 @@ inf_agent_call_steal_fd (InfAgentCall *self, guint stream)
 
 /**
  * inf_agent_call_return:
- * @self: a call
  * @exit_status: of the command, 0 to 255; 255 when it could not be run
  * @message: (nullable): one line for the agent's err
  *

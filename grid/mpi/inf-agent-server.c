@@ -174,7 +174,6 @@ inf_agent_server_get_dir (InfAgentServer *self)
 
 /**
  * inf_agent_server_stop:
- * @self: a server
  *
  * Listens no more; agents that still wait end with status 255. Calls are not told.
  */

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_AGENT_CALL (inf_agent_call_get_type ())
 G_DECLARE_FINAL_TYPE (InfAgentCall, inf_agent_call, INF, AGENT_CALL, GObject)
 
@@ -37,5 +35,3 @@ InfAgentServer *inf_agent_server_new (const char *dir, InfAgentFunc func, gpoint
                                       GDestroyNotify destroy, GError **error);
 const char *inf_agent_server_get_dir (InfAgentServer *server);
 void inf_agent_server_stop (InfAgentServer *server);
-
-G_END_DECLS

@@ -30,7 +30,6 @@ inf_daemon_field_is_number (const char *value)
 
 /**
  * inf_daemon_field_is_names:
- * @value: a value
  *
  * Returns: whether it is a name of a job or host, or some of them in short:
  *   "job-1,[2:10].77.0.2@0(2)". It can be neither a path nor an option.
@@ -58,7 +57,6 @@ is_in_job_network (const char *address)
 
 /**
  * inf_daemon_field_is_uri:
- * @value: a value
  *
  * Returns: whether it says where a daemon of the job listens, in the job network and nowhere else:
  *   "1228275712.0;tcp://10.77.0.1:10064", or "prterun-job-1-2@0.0;tcp://10.77.0.1:10064:16" with

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEpilogue:
  * @has_rank: whether mpiexec has named the rank that ended the job
@@ -34,5 +32,3 @@ void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_err
 char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfEpilogue, inf_epilogue_clear)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLaunchHost:
  * @index: its place in the job network, 2 and up
@@ -55,5 +53,3 @@ typedef struct
 } InfLaunch;
 
 char **inf_launch_argv (const InfLaunch *launch, GError **error);
-
-G_END_DECLS

@@ -108,7 +108,6 @@ pass_on (InfMpiexecOutput *output, GBytes *data)
 
 /**
  * inf_mpiexec_output_feed:
- * @output: an output
  * @data: what was read of it; may begin and end anywhere
  *
  * Returns: (transfer full): what can be passed on by now; may be empty

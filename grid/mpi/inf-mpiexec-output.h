@@ -2,8 +2,6 @@
 
 #include "grid/mpi/inf-open-mpi.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfMpiexecOutput:
  *
@@ -18,5 +16,3 @@ GBytes *inf_mpiexec_output_feed (InfMpiexecOutput *output, GBytes *data);
 GBytes *inf_mpiexec_output_finish (InfMpiexecOutput *output);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMpiexecOutput, inf_mpiexec_output_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/mpi/inf-open-mpi.h"
 
-G_BEGIN_DECLS
-
 /* Of what @module says: the process group of an agent was set by the agent itself. */
 #define INF_SETPGID_WARNING(module)                                                                \
   "\\[[^]\\s]+:\\d+\\] " module ": Warning: setpgid\\((\\d+),\\1\\) failed in parent with "        \
@@ -52,5 +50,3 @@ struct _InfOpenMpi
 
 extern const InfOpenMpi inf_open_mpi_4;
 extern const InfOpenMpi inf_open_mpi_5;
-
-G_END_DECLS

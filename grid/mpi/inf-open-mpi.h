@@ -3,8 +3,6 @@
 #include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/inf-sandbox-probe.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfOpenMpi:
  *
@@ -15,5 +13,3 @@ typedef struct _InfOpenMpi InfOpenMpi;
 const InfOpenMpi *inf_open_mpi_find (const char *version);
 void inf_open_mpi_configure (const InfOpenMpi *mpi, InfSandboxConfig *config, const char *log);
 void inf_open_mpi_probe (InfSandboxReport *report);
-
-G_END_DECLS

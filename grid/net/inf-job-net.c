@@ -416,7 +416,6 @@ inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
 
 /**
  * inf_job_net_set_table_func:
- * @net: a net
  * @func: (nullable): gets what comes for %INF_JOB_TABLE_PORT of a launcher on this node
  * @user_data: for @func
  */

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfJobNet InfJobNet;
 typedef struct _InfJobSeat InfJobSeat;
 
@@ -38,5 +36,3 @@ void inf_job_seat_offer_stdin (InfJobSeat *seat, int fd);
 void inf_job_seat_leave (InfJobSeat *seat);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobNet, inf_job_net_unref)
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfStreamDirection:
  * @INF_STREAM_OUT: a process of the job here connects to another participant
@@ -37,5 +35,3 @@ void inf_stream_permit_free (InfStreamPermit *permit);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStreamLimit, inf_stream_limit_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStreamPermit, inf_stream_permit_free)
-
-G_END_DECLS

@@ -2,12 +2,8 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* How often the kernel lets the weight of a session be changed, by all users together. */
 #define INF_AUTOGROUP_AGAIN_MS 100
 
 gboolean inf_autogroup_set_nice (const char *pid, int nice);
 gboolean inf_autogroup_lower_others (void);
-
-G_END_DECLS

@@ -2,12 +2,8 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-G_BEGIN_DECLS
-
 #define INF_BUBBLEWRAP_PROGRAM "bwrap"
 
 char **inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
                             const char *const *env, const char *const *command, GArray *fds);
 char **inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd);
-
-G_END_DECLS

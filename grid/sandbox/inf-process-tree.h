@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfProcessTree:
  *
@@ -34,5 +32,3 @@ void inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTota
 gboolean inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProcessTree, inf_process_tree_free)
-
-G_END_DECLS

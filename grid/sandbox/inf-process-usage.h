@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfProcessUsage:
  * @memory_bytes: memory that belongs to the processes alone: anonymous and swapped out
@@ -18,5 +16,3 @@ typedef struct
 gboolean inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage);
 gboolean inf_process_handles_signal (const char *status, int number);
 void inf_process_usage_of_others (InfProcessUsage *ret_usage);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-G_BEGIN_DECLS
-
 /* job directory, own index, participants, names, binds, environment, files, limits, agent
  * directory, shared folder */
 #define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s(sb))"
@@ -32,5 +30,3 @@ struct _InfSandboxConfig
 
 char *inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index);
 gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);
-
-G_END_DECLS

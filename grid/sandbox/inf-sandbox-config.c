@@ -126,7 +126,6 @@ inf_sandbox_config_get_own_index (InfSandboxConfig *config)
 
 /**
  * inf_sandbox_config_add_participant:
- * @config: a configuration
  * @index: a place in the job network, to be known by its name; this sandbox's own is ignored
  */
 void
@@ -144,7 +143,6 @@ is_same_name (gpointer index, gpointer name, gpointer other)
 
 /**
  * inf_sandbox_config_set_name:
- * @config: a configuration
  * @index: a participant, or this sandbox's own place
  * @name: what people call its machine; any UTF-8
  *
@@ -185,7 +183,6 @@ add_pair (GPtrArray *array, const char *first, const char *second)
 
 /**
  * inf_sandbox_config_add_bind:
- * @config: a configuration
  * @host_path: a file or directory of this machine, absolute
  * @sandbox_path: where the job sees it, read-only; absolute. A path below /job is mounted over the
  *   job directory; its parents are made.
@@ -199,9 +196,7 @@ inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
 
 /**
  * inf_sandbox_config_set_env:
- * @config: a configuration
  * @name: an environment variable for everything that runs in the sandbox
- * @value: its value
  *
  * Nothing of the daemon's own environment is ever passed on.
  */
@@ -219,7 +214,6 @@ inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits 
 
 /**
  * inf_sandbox_config_set_agent_dir:
- * @config: a configuration
  * @host_dir: the directory of an #InfAgentServer, seen as %INF_SANDBOX_AGENT_DIR; only the
  *   launcher's sandbox has one. `infinity-agent` is bound beside it.
  */
@@ -232,7 +226,6 @@ inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir
 
 /**
  * inf_sandbox_config_set_log:
- * @config: a configuration
  * @fifo: a FIFO of this machine, absolute, for a copy of what the job's programs print; it is
  *   `infinity-tee` at %INF_SANDBOX_TEE_PATH that writes it, when somebody starts them by that
  */
@@ -270,7 +263,6 @@ inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
 
 /**
  * inf_sandbox_config_add_file:
- * @config: a configuration
  * @sandbox_path: where the job sees it, read-only; absolute. What this machine has there is hidden.
  * @text: what is in it; a script that starts with "#!" is executable
  */
@@ -296,7 +288,6 @@ write_pairs (GPtrArray *array)
 
 /**
  * inf_sandbox_config_to_variant:
- * @config: a configuration
  *
  * Returns: (transfer floating): of type %INF_SANDBOX_CONFIG_TYPE, for the helper
  */

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* The job network's plan, the same in every job: participant 1 is the launcher, leased hosts
  * follow. Each has the address of its number in 10.77.0.0/16. */
 #define INF_SANDBOX_LAUNCHER_INDEX 1
@@ -64,5 +62,3 @@ GVariant *inf_sandbox_config_to_variant (InfSandboxConfig *config);
 InfSandboxConfig *inf_sandbox_config_from_variant (GVariant *variant, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxConfig, inf_sandbox_config_free)
-
-G_END_DECLS

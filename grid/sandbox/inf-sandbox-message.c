@@ -136,7 +136,6 @@ inf_sandbox_message_free (InfSandboxMessage *message)
 
 /**
  * inf_sandbox_message_send:
- * @message: a message
  * @socket_fd: a SOCK_SEQPACKET socket
  * @error: G_IO_ERROR_WOULD_BLOCK when the socket is full, another G_IO_ERROR when it is broken
  *

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SANDBOX_MAX_MESSAGE_BYTES (128 * 1024)
 #define INF_SANDBOX_MAX_MESSAGE_FDS 3
 
@@ -70,5 +68,3 @@ gboolean inf_sandbox_message_send (InfSandboxMessage *message, int socket_fd, GE
 InfSandboxMessage *inf_sandbox_message_receive (int socket_fd, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxMessage, inf_sandbox_message_free)
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /* inf-sandbox.c draws how these follow each other. */
 typedef enum
 {
@@ -55,5 +53,3 @@ GHashTable *inf_sandbox_requests_new (void);
 gboolean inf_sandbox_requests_handle_connected (InfSandbox *sandbox, InfSandboxMessage *message);
 void inf_sandbox_requests_handle_exited (InfSandbox *sandbox, InfSandboxMessage *message);
 void inf_sandbox_requests_fail_all (InfSandbox *sandbox);
-
-G_END_DECLS

@@ -61,7 +61,6 @@ inf_sandbox_report_free (InfSandboxReport *report)
 
 /**
  * inf_sandbox_report_add:
- * @report: a report
  * @name: what was tried, see #InfSandboxCapability for this and the others
  * @works: whether it did
  * @needed: whether it has to, for hosting

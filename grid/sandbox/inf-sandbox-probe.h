@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSandboxCapability:
  * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder" or "open-mpi"
@@ -46,5 +44,3 @@ void inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolea
 void inf_sandbox_report_free (InfSandboxReport *report);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxReport, inf_sandbox_report_free)
-
-G_END_DECLS

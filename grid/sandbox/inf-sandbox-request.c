@@ -145,7 +145,6 @@ require_running (InfSandbox *self, GTask *task)
 
 /**
  * inf_sandbox_refuse:
- * @self: a sandbox
  * @syn: what one of its processes asked for; its connect() fails with "connection refused"
  */
 void
@@ -188,8 +187,6 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
 
 /**
  * inf_sandbox_connect_finish:
- * @self: a sandbox
- * @result: what the callback got
  * @error: #INF_ERROR_REFUSED when nothing listens there, #INF_ERROR_UNREACHABLE,
  *   #INF_ERROR_TIMED_OUT
  *
@@ -277,8 +274,6 @@ inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *c
 
 /**
  * inf_sandbox_exec_finish:
- * @self: a sandbox
- * @result: what the callback got
  * @ret_wait_status: (out): as waitpid(2) gives it; a command that died by a signal shows as exit
  *   status 128 + signal
  * @error: #INF_ERROR_CANCELLED or #INF_ERROR_FAILED

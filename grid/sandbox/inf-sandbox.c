@@ -122,7 +122,6 @@ inf_sandbox_get_index (InfSandbox *self)
 
 /**
  * inf_sandbox_is_running:
- * @self: a sandbox
  *
  * Returns: whether it was started and neither stopped nor ended since
  */
@@ -134,7 +133,6 @@ inf_sandbox_is_running (InfSandbox *self)
 
 /**
  * inf_sandbox_get_pid:
- * @self: a sandbox
  *
  * Returns: the process that keeps it, and that everything in it is below; 0 while there is none
  */
@@ -538,7 +536,6 @@ inf_sandbox_start_finish (InfSandbox *self, GAsyncResult *result, GError **error
 
 /**
  * inf_sandbox_terminate_async:
- * @self: a sandbox
  * @callback: called when those that were asked have ended. How long that may take is the caller's
  * to decide, by inf_sandbox_stop_async()
  * @user_data: for @callback
@@ -599,8 +596,6 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
 
 /**
  * inf_sandbox_stop_finish:
- * @self: a sandbox
- * @result: what the callback got
  * @error: #INF_ERROR_TIMED_OUT when it could not be ended
  *
  * Returns: whether everything of it is gone

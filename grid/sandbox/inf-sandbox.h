@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_SANDBOX (inf_sandbox_get_type ())
 G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
 
@@ -74,5 +72,3 @@ gboolean inf_sandbox_terminate_finish (InfSandbox *sandbox, GAsyncResult *result
 void inf_sandbox_stop_async (InfSandbox *sandbox, GCancellable *cancellable,
                              GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_sandbox_stop_finish (InfSandbox *sandbox, GAsyncResult *result, GError **error);
-
-G_END_DECLS

@@ -30,7 +30,6 @@ inf_tcp_syn_from_variant (GVariant *variant)
  * @ret_syn: (out): what it asks for; left alone on failure
  * @own_index: the participant that it comes from
  * @packet: (array length=size_bytes): an IPv4 packet, from its header on, or how it begins
- * @size_bytes: its length
  *
  * Returns: whether it is a SYN of this participant to another address of the job network
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_TCP_SYN_TYPE "(uuuu)"
 #define INF_TCP_RESET_BYTES 40
 
@@ -31,5 +29,3 @@ gboolean inf_tcp_syn_decode (InfTcpSyn *ret_syn, guint own_index, const guint8 *
                              gsize size_bytes);
 void inf_tcp_syn_refuse (const InfTcpSyn *syn, guint own_index,
                          guint8 ret_packet[INF_TCP_RESET_BYTES]);
-
-G_END_DECLS

@@ -104,7 +104,6 @@ expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
 
 /**
  * inf_dispatcher_new:
- * @context: what it works with
  *
  * Returns: (transfer full): a dispatcher without jobs, which knows how long the latest ones took
  */
@@ -304,7 +303,6 @@ on_hosts_apart (InfJobRunner *runner, const InfPeerId *one, const InfPeerId *oth
 
 /**
  * inf_dispatcher_add:
- * @dispatcher: a dispatcher
  * @runner: one that has not begun; it comes last, and is kept until its job is over
  */
 void

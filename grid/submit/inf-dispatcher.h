@@ -2,8 +2,6 @@
 
 #include "grid/submit/inf-job-runner.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfDispatcher InfDispatcher;
 
 InfDispatcher *inf_dispatcher_new (InfJobContext *context);
@@ -11,5 +9,3 @@ void inf_dispatcher_free (InfDispatcher *dispatcher);
 
 void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner);
 void inf_dispatcher_peers_changed (InfDispatcher *dispatcher);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_IGNORE_FILE_NAME ".infinityignore"
 
 /**
@@ -33,5 +31,3 @@ InfIgnoreMatch inf_ignore_file_match (const InfIgnoreFile *file, const char *pat
                                       gboolean is_directory);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfIgnoreFile, inf_ignore_file_free)
-
-G_END_DECLS

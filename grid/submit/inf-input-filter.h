@@ -3,8 +3,6 @@
 #include <glib.h>
 #include <sys/stat.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfInputFilter:
  *
@@ -22,5 +20,3 @@ gboolean inf_input_filter_skips (const InfInputFilter *filter, const char *path,
                                  const struct stat *info, gboolean is_link);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputFilter, inf_input_filter_free)
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "common/inf-copy.h"
 #include "grid/job/inf-file-list.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfInputScan:
  * @files: everything that belongs in /job, except the first program. Regular files have a size, but
@@ -26,5 +24,3 @@ InfInputScan *inf_input_scan_run (const InfJobSpec *spec, InfCopy *copy, GError 
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)
-
-G_END_DECLS

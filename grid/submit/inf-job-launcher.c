@@ -171,7 +171,6 @@ inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir, 
 
 /**
  * inf_job_launcher_get_sandbox:
- * @launcher: a launcher
  *
  * Returns: (transfer none) (nullable): its sandbox, from inf_job_launcher_prepare_async() on, if it
  * needs one
@@ -473,8 +472,6 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable
 
 /**
  * inf_job_launcher_run_finish:
- * @launcher: a launcher
- * @result: what the callback was given
  * @ret_wait_status: (out): mpiexec's, as waitpid() gives it; left alone on failure
  * @error: why mpiexec could not be run
  */

@@ -7,8 +7,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_LAUNCHER (inf_job_launcher_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObject)
 
@@ -44,5 +42,3 @@ void inf_job_launcher_stop_async (InfJobLauncher *launcher, GAsyncReadyCallback 
 gboolean inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                        GError **error);
 void inf_job_launcher_send_stdin_by_network (InfJobLauncher *launcher);
-
-G_END_DECLS

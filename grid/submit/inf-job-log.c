@@ -100,7 +100,6 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 
 /**
  * inf_job_log_end_output:
- * @log: a log
  *
  * The program has ended: a last line without its end is a line too.
  */
@@ -156,7 +155,6 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
 
 /**
  * inf_job_log_add:
- * @log: a log
  * @data: what the job printed, in pieces as they came
  * @is_error: whether to standard error
  */
@@ -187,7 +185,6 @@ inf_job_log_get_size_bytes (const InfJobLog *log)
 
 /**
  * inf_job_log_get_epilogue:
- * @log: a log
  *
  * Returns: (transfer none): what its lines say of the program's end; to be cleared before another
  *   attempt

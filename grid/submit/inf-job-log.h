@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfJobLog InfJobLog;
 
 InfJobLog *inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data,
@@ -22,5 +20,3 @@ GVariant *inf_job_log_split (const char *path, guint64 offset, GVariant *data);
 void inf_job_log_remove (const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLog, inf_job_log_close)
-
-G_END_DECLS

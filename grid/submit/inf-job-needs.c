@@ -171,7 +171,6 @@ inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
 
 /**
  * inf_job_needs_find_finish:
- * @result: what the callback was given
  * @ret_needs_mpi: (out): whether a program may use MPI
  * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
  *

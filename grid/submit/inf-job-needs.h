@@ -5,10 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
 char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error);
-
-G_END_DECLS

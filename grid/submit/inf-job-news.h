@@ -3,8 +3,6 @@
 #include "grid/job/inf-job.h"
 #include "grid/job/inf-progress-line.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfJobNews:
  *
@@ -37,5 +35,3 @@ void inf_job_news_add (InfJobNews *news, InfJobNewsKind kind);
 void inf_job_news_add_line (InfJobNews *news, const InfProgressLine *line);
 void inf_job_news_flush_lines (InfJobNews *news);
 void inf_job_news_pause (InfJobNews *news);
-
-G_END_DECLS

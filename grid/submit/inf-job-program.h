@@ -5,8 +5,6 @@
 #include "grid/submit/inf-job-stdin.h"
 #include "grid/submit/inf-lease-client.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfJobProgram:
  *
@@ -43,5 +41,3 @@ void inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
 void inf_job_program_stop (InfJobProgram *self);
 void inf_job_program_drop_launcher (InfJobProgram *self);
 void inf_job_program_reset (InfJobProgram *self);
-
-G_END_DECLS

@@ -84,7 +84,6 @@ inf_job_queue_init (InfJobQueue *self)
 
 /**
  * inf_job_queue_new:
- * @context: what it works with
  * @keeper: takes what jobs leave behind; copied
  *
  * Returns: (transfer full): the jobs of this node
@@ -266,7 +265,6 @@ settle_orphaned_escrows (InfJobQueue *self)
 
 /**
  * inf_job_queue_resume:
- * @jobs: the jobs
  *
  * Takes up what an earlier run of this node left unfinished.
  */
@@ -442,7 +440,6 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 
 /**
  * inf_job_queue_watch_peers:
- * @jobs: the jobs
  *
  * From now on jobs hear of hosts that die, leave, come or change.
  */
@@ -625,7 +622,6 @@ running_job (InfJobQueue *self, const InfJob *stored)
 
 /**
  * inf_job_queue_get:
- * @jobs: the jobs
  * @text: a name, or a prefix of an id
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID when it could be several
  *
@@ -644,7 +640,6 @@ inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
 
 /**
  * inf_job_queue_select:
- * @jobs: the jobs
  * @filter: which, as inf_job_store_select()
  * @offset: how many to pass over
  * @limit: how many at most
@@ -662,7 +657,6 @@ inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint
 
 /**
  * inf_job_queue_read:
- * @jobs: the jobs
  * @rows: some of them
  * @index: which
  *
@@ -694,7 +688,6 @@ inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 
 /**
  * inf_job_queue_is_finishing:
- * @jobs: the jobs
  * @job: one of them
  *
  * Returns: whether it is over, and the disk does not know that yet
@@ -708,7 +701,6 @@ inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 
 /**
  * inf_job_queue_find_runner:
- * @jobs: the jobs
  * @job: one of them
  * @error: #INF_ERROR_INVALID when it has ended
  *
@@ -731,7 +723,6 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
 
 /**
  * inf_job_queue_remove:
- * @jobs: the jobs
  * @job: one of them
  * @error: #INF_ERROR_INVALID when it has not ended, or what the store says
  *
@@ -762,7 +753,6 @@ inf_job_queue_count_active (InfJobQueue *jobs)
 
 /**
  * inf_job_queue_is_idle:
- * @jobs: the jobs
  *
  * Returns: whether none would be interrupted now; those that only wait can do so without this node
  */
@@ -781,7 +771,6 @@ inf_job_queue_is_idle (InfJobQueue *jobs)
 
 /**
  * inf_job_queue_keep:
- * @jobs: the jobs
  * @job: one of them
  * @error: #INF_ERROR_INVALID when there is nothing to keep, #INF_ERROR_REFUSED while shutting down
  *
@@ -814,7 +803,6 @@ inf_job_queue_keep (InfJobQueue *jobs, InfJob *job, GError **error)
 
 /**
  * inf_job_queue_cancel_async:
- * @jobs: the jobs
  * @job: one of them
  * @reason: (nullable): who or why
  * @callback: when it has ended
@@ -855,7 +843,6 @@ on_patience_over (gpointer user_data)
 
 /**
  * inf_job_queue_stop_async:
- * @jobs: the jobs
  * @how: a clause: what happens to this node
  * @callback: when no program runs any more, and what can be settled in a short time is
  * @user_data: for @callback

@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_QUEUE (inf_job_queue_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
 
@@ -44,5 +42,3 @@ void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *rea
 gboolean inf_job_queue_cancel_finish (InfJobQueue *jobs, GAsyncResult *result, GError **error);
 void inf_job_queue_stop_async (InfJobQueue *jobs, const char *how, GAsyncReadyCallback callback,
                                gpointer user_data);
-
-G_END_DECLS

@@ -111,7 +111,6 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_job_runner_list_files_async:
- * @runner: a runner
  * @callback: when all hosts have said what lies in /job
  * @user_data: for @callback
  */
@@ -187,7 +186,6 @@ ask_next (GTask *task)
 
 /**
  * inf_job_runner_read_file_async:
- * @runner: a runner
  * @host: a host's name; "" for the first that has the file
  * @path: a file in /job
  * @offset: where to begin

@@ -77,7 +77,6 @@ planned_host (InfJobRunner *self, const InfPeerId *id)
 
 /**
  * inf_job_runner_wants_hosts:
- * @runner: a runner
  *
  * Returns: whether its job waits for inf_job_runner_follow_plan()
  */
@@ -90,7 +89,6 @@ inf_job_runner_wants_hosts (InfJobRunner *runner)
 
 /**
  * inf_job_runner_holds_slots:
- * @runner: a runner
  * @host: one of its job's hosts
  *
  * Returns: whether the job has slots there, or is about to. They are free while outputs come home
@@ -589,7 +587,6 @@ restore_client (InfJobRunner *self, const InfJobHost *host)
 
 /**
  * inf_job_runner_need_client:
- * @runner: a runner
  * @host: one of its job's hosts
  *
  * As inf_job_runner_get_client(), also for a lease of before this node was restarted.

@@ -37,7 +37,6 @@ on_hashing_timer (gpointer user_data)
 
 /**
  * inf_job_runner_watch_hashing:
- * @runner: a runner
  * @copy: (transfer full): of the files that are hashed here, until inf_job_runner_forget_hashing()
  */
 void

@@ -6,8 +6,6 @@
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-plan.h"
 
-G_BEGIN_DECLS
-
 struct _InfJobRunner
 {
   GObject parent;
@@ -82,5 +80,3 @@ void inf_job_runner_settle (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_release (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_abandon (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_keep (InfJobRunner *runner, const InfJobAction *action);
-
-G_END_DECLS

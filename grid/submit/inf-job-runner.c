@@ -125,7 +125,6 @@ static const InfJobProgramFuncs program_funcs
 
 /**
  * inf_job_runner_new:
- * @context: what it works with
  * @job: a job in the store
  * @keeper: takes what it leaves behind; copied
  *
@@ -442,7 +441,6 @@ is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
 
 /**
  * inf_job_runner_handle:
- * @runner: a runner
  * @event: what happened; borrowed for the call
  */
 void
@@ -558,7 +556,6 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
 
 /**
  * inf_job_runner_is_waiting:
- * @runner: a runner
  *
  * Returns: whether nobody has done anything for the job yet in this attempt, or, after a restart,
  * in this run of the node
@@ -571,7 +568,6 @@ inf_job_runner_is_waiting (InfJobRunner *runner)
 
 /**
  * inf_job_runner_node_stops:
- * @runner: a runner
  * @how: a clause: what happens to this node
  *
  * See %INF_JOB_EVENT_NODE_STOPS.
@@ -586,7 +582,6 @@ inf_job_runner_node_stops (InfJobRunner *runner, const char *how)
 
 /**
  * inf_job_runner_rest:
- * @runner: a runner
  *
  * From now on nothing happens to the job: the next run of this node finds it as it is in the store.
  */
@@ -611,7 +606,6 @@ inf_job_runner_hosts_changed (InfJobRunner *runner)
 
 /**
  * inf_job_runner_host_lost:
- * @runner: a runner
  * @peer_id: any peer
  * @is_dead: whether gossip declared it dead, or only the link to it broke
  * @how: (nullable): how that was noticed

@@ -9,8 +9,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_JOB_RUNNER (inf_job_runner_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
 
@@ -85,5 +83,3 @@ void inf_job_runner_rest (InfJobRunner *runner);
 void inf_job_runner_hosts_changed (InfJobRunner *runner);
 void inf_job_runner_host_lost (InfJobRunner *runner, const InfPeerId *peer_id, gboolean is_dead,
                                const char *how);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-file-list.h"
 
-G_BEGIN_DECLS
-
 /* Larger inputs are hashed at submission, and copied only when the job has hosts. */
 #define INF_JOB_SNAPSHOT_MAX_COPY_BYTES ((guint64)1 << 30)
 
@@ -42,5 +40,3 @@ GBytes *inf_job_snapshot_encode (const InfJobSnapshot *snapshot);
 InfJobSnapshot *inf_job_snapshot_decode (GBytes *bytes, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSnapshot, inf_job_snapshot_free)
-
-G_END_DECLS

@@ -162,7 +162,6 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, 
 
 /**
  * inf_job_stager_hash_finish:
- * @result: what the callback was given
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED, or
  * that it was cancelled
  *

@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfStagedFiles:
  * @pins: keeps all of it in the store
@@ -32,5 +30,3 @@ InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error
 void inf_staged_files_free (InfStagedFiles *staged);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfStagedFiles, inf_staged_files_free)
-
-G_END_DECLS

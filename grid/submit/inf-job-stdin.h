@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfJobStdin:
  *
@@ -17,5 +15,3 @@ void inf_job_stdin_free (InfJobStdin *in);
 int inf_job_stdin_open (InfJobStdin *in, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStdin, inf_job_stdin_free)
-
-G_END_DECLS

@@ -170,7 +170,6 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
 /**
  * inf_lease_client_close_finish:
  * @client: a lease's client
- * @result: what the callback was given
  * @ret_paid_ucredits: (out): the final amount; left alone on failure
  * @error: why it could not be booked or delivered
  */

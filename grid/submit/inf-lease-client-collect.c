@@ -262,7 +262,6 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
 /**
  * inf_lease_client_collect_finish:
  * @client: a lease's client
- * @result: what the callback was given
  * @error: the host's refusal, #INF_ERROR_CORRUPT, or what the link or store says
  *
  * Returns: (transfer full) (nullable): what was brought home, and what could not be

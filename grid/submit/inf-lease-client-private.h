@@ -4,8 +4,6 @@
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/inf-lease-payer.h"
 
-G_BEGIN_DECLS
-
 struct _InfLeaseClient
 {
   GObject parent;
@@ -44,5 +42,3 @@ void inf_lease_client_ask_patiently (InfLeaseClient *client, const char *method,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      GTask *task);
 GBytes *inf_lease_client_take_late_reply (GObject *source, GAsyncResult *result, GTask *task);
-
-G_END_DECLS

@@ -62,7 +62,6 @@ inf_lease_client_init (InfLeaseClient *self)
 
 /**
  * inf_lease_client_new:
- * @context: what it works with
  * @endpoint: where the host is
  * @host_key: its key, which its signature is checked with
  * @host_name: its name, for messages
@@ -84,7 +83,6 @@ inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPu
 
 /**
  * inf_lease_client_new_held:
- * @context: what it works with
  * @endpoint: where the host is
  * @host_key: its key
  * @host_name: its name, for messages

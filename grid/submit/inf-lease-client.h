@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LEASE_CLIENT (inf_lease_client_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObject)
 
@@ -98,5 +96,3 @@ void inf_lease_client_release_unknown (const InfJobContext *context, const InfPe
                                        const guint8 job_id[INF_JOB_ID_SIZE_BYTES]);
 gboolean inf_lease_client_close_alone (InfLeaseClient *client, guint64 *ret_paid_ucredits,
                                        GError **error);
-
-G_END_DECLS

@@ -87,7 +87,6 @@ inf_lease_payer_init (InfLeasePayer *self)
 
 /**
  * inf_lease_payer_new:
- * @context: what it works with
  * @endpoint: where the host is
  * @host_name: its name, for messages
  * @lease: what is paid
@@ -250,7 +249,6 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
 
 /**
  * inf_lease_payer_finish:
- * @payer: a payer
  *
  * The program has stopped, or must: nothing more is signed. May be called again.
  */
@@ -267,7 +265,6 @@ inf_lease_payer_finish (InfLeasePayer *payer)
 
 /**
  * inf_lease_payer_get_silence_us:
- * @payer: a payer
  *
  * Returns: for how long the last voucher has had no answer; 0: it has one. Meanwhile `spent` is
  *   emitted every second

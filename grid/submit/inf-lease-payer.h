@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LEASE_PAYER (inf_lease_payer_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeasePayer, inf_lease_payer, INF, LEASE_PAYER, GObject)
 
@@ -32,5 +30,3 @@ gboolean inf_lease_payer_is_started (InfLeasePayer *payer);
 
 void inf_lease_payer_settle (InfLeasePayer *payer, const InfBill *bill,
                              InfSettlement *ret_settlement);
-
-G_END_DECLS

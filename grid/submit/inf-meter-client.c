@@ -225,7 +225,6 @@ skip_outage (InfMeterClient *meter, gint64 now_us)
 
 /**
  * inf_meter_client_poll:
- * @meter: a meter
  * @now_us: monotonic time
  * @ret_voucher: (out): what to sign and send, set for %INF_METER_CLIENT_PAY only
  *
@@ -255,7 +254,6 @@ inf_meter_client_poll (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_vou
 
 /**
  * inf_meter_client_get_deadline_us:
- * @meter: a meter
  *
  * Returns: the monotonic time at which inf_meter_client_poll() has something to do; G_MAXINT64:
  *   never, as things stand
@@ -278,7 +276,6 @@ inf_meter_client_get_deadline_us (const InfMeterClient *meter)
 
 /**
  * inf_meter_client_acknowledged:
- * @meter: a meter
  * @cumulative_ucredits: the highest voucher that the host says it has
  * @now_us: monotonic time
  */
@@ -291,7 +288,6 @@ inf_meter_client_acknowledged (InfMeterClient *meter, guint64 cumulative_ucredit
 
 /**
  * inf_meter_client_set_escrowed:
- * @meter: a meter
  * @escrowed_ucredits: what is set aside now; never less than before
  */
 void
@@ -378,7 +374,6 @@ inf_meter_client_settle_alone (InfMeterClient *meter, InfSettlement *ret_settlem
 
 /**
  * inf_meter_client_get_spent_ucredits:
- * @meter: a meter
  * @now_us: monotonic time
  *
  * Returns: the cost of the running time so far, by this side's clock: what a display counts up
@@ -393,7 +388,6 @@ inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us)
 
 /**
  * inf_meter_client_get_signed_ucredits:
- * @meter: a meter
  *
  * Returns: the highest voucher made so far: what the host can claim at most
  */

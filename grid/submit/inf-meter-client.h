@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfMeterClient InfMeterClient;
 
 /**
@@ -48,5 +46,3 @@ guint64 inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64
 guint64 inf_meter_client_get_signed_ucredits (const InfMeterClient *meter);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMeterClient, inf_meter_client_free)
-
-G_END_DECLS

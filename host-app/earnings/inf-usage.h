@@ -3,8 +3,6 @@
 #include "libinfinity/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfUsageKind:
  *
@@ -46,5 +44,3 @@ void inf_usage_set_watched (InfUsage *self, gboolean is_watched);
 
 void inf_usage_fill (InfSeries *series, GVariant *samples, guint n_buckets, gint64 since_unix,
                      gint64 window_us);
-
-G_END_DECLS

@@ -5,12 +5,8 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_HOST_LOG (inf_host_log_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfHostLog, inf_host_log, INF, HOST_LOG, AdwBin)
 
 GtkWidget *inf_host_log_new (InfService *service, InfLeaseItem *item);
-
-G_END_DECLS

@@ -183,7 +183,6 @@ take_text (char **place, GVariant *lease, const char *key)
 
 /**
  * inf_lease_item_update:
- * @self: an item
  * @lease: what is known of the lease now; what it does not hold stays as it was
  */
 void

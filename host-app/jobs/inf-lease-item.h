@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LEASE_ITEM (inf_lease_item_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF, LEASE_ITEM, GObject)
@@ -26,5 +24,3 @@ guint64 inf_lease_item_get_earned (InfLeaseItem *self);
 guint64 inf_lease_item_get_price (InfLeaseItem *self);
 
 void inf_lease_item_update (InfLeaseItem *self, GVariant *lease);
-
-G_END_DECLS

@@ -73,7 +73,6 @@ is_past (InfLeaseList *self, const char *id)
 
 /**
  * inf_lease_list_take:
- * @self: the leases
  * @lease: what is known of one now, `a{sv}`; one that ended moves from what runs to what was
  */
 void
@@ -191,7 +190,6 @@ ask_for_page (InfLeaseList *self, InfDBusHost1 *host, GCancellable *cancellable,
 
 /**
  * inf_lease_list_load:
- * @self: the leases
  * @host: who knows them
  * @cancellable: ends the asking
  *

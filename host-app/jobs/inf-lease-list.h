@@ -5,8 +5,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LEASE_LIST (inf_lease_list_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLeaseList, inf_lease_list, INF, LEASE_LIST, GObject)
@@ -20,5 +18,3 @@ guint64 inf_lease_list_get_rate (InfLeaseList *self);
 void inf_lease_list_load (InfLeaseList *self, InfDBusHost1 *host, GCancellable *cancellable);
 void inf_lease_list_take (InfLeaseList *self, GVariant *lease);
 void inf_lease_list_forget_running (InfLeaseList *self);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LEASE_ROW (inf_lease_row_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLeaseRow, inf_lease_row, INF, LEASE_ROW, AdwActionRow)
@@ -14,5 +12,3 @@ GtkWidget *inf_lease_row_new (InfLeaseItem *item);
 
 char *inf_lease_row_describe (InfLeaseItem *item);
 void inf_lease_row_append_usage (GString *text, InfLeaseItem *item);
-
-G_END_DECLS

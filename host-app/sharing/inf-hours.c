@@ -88,7 +88,6 @@ inf_hours_read (InfHours *hours, GVariant *rule)
 
 /**
  * inf_hours_write:
- * @hours: the hours
  *
  * Returns: (transfer floating): the rule
  */

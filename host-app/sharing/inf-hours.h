@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_HOURS_ALL_DAYS 0x7f
 #define INF_HOURS_DAY_END 1440
 
@@ -28,5 +26,3 @@ typedef struct
 
 void inf_hours_read (InfHours *hours, GVariant *rule);
 GVariant *inf_hours_write (const InfHours *hours);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* What the keeper tells a host's first process: number, name, the host's directory, the file for
  * /etc/hosts, the paths to share, the number of the router (0: none), and who is behind it. */
 #define INF_LAB_INIT_CONFIG_TYPE "(usssasuas)"
@@ -21,5 +19,3 @@ G_BEGIN_DECLS
 #define INF_LAB_INIT_PROCESSES_TYPE "a(iss)"
 
 int inf_lab_init_run (int keeper_fd, int listen_fd);
-
-G_END_DECLS

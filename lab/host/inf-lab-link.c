@@ -56,7 +56,6 @@ set_up_flag (int fd, const char *interface)
 /**
  * inf_lab_link_up:
  * @interface: a network interface of this namespace
- * @error: return location
  *
  * Returns: whether it is up now
  */
@@ -108,7 +107,6 @@ add_multicast_route (int fd, const char *interface)
  * inf_lab_link_configure:
  * @interface: a network interface of this namespace
  * @address: its IPv4 address in the lab's network, 10.99.0.0/16
- * @error: return location
  *
  * Gives the interface its address and the routes of the lab's network and of multicast.
  *
@@ -134,7 +132,6 @@ inf_lab_link_configure (const char *interface, const char *address, GError **err
  * @interface: a configured network interface
  * @number: from 1, another for each address
  * @address: one more IPv4 address that it has, without a network
- * @error: return location
  */
 gboolean
 inf_lab_link_add_address (const char *interface, guint number, const char *address, GError **error)
@@ -153,7 +150,6 @@ inf_lab_link_add_address (const char *interface, guint number, const char *addre
  * inf_lab_link_add_gateway:
  * @interface: a configured network interface
  * @address: who is to have all packets for which there is no other route
- * @error: return location
  */
 gboolean
 inf_lab_link_add_gateway (const char *interface, const char *address, GError **error)

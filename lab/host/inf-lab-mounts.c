@@ -205,7 +205,6 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
  * @host_dir: the host's directory, which has `home`, `tmp`, `var-tmp`, `stage` and `hostname`
  * @etc_hosts: the file to show as /etc/hosts
  * @share: (array zero-terminated=1): absolute paths of directories that stay visible
- * @error: return location
  *
  * Turns the calling process's mount namespace, a copy of the machine's, into a host's: its own
  * /proc, /sys, /tmp, /var/tmp, /run, /dev/shm and /home/owner; all else is the machine's.

@@ -196,7 +196,6 @@ boot (InfLabCluster *machines, guint first, guint n, GError **error)
  * @n_hosts: how many hosts
  * @share: (array zero-terminated=1): paths that stay visible in them
  * @outside: (array zero-terminated=1): as inf_lab_keeper_run()
- * @error: return location
  *
  * Makes the switch in the calling process's network namespace, and starts all hosts. The process
  * must have one thread.
@@ -332,7 +331,6 @@ handle_boot (InfLabCluster *machines, guint i, guint other, double value, GError
  * @host: the number of the host it is about, from 1
  * @other: for "block" and "unblock" the number of the host that hears @host no more, or again
  * @value: for "loss" per cent, for "rate" Mbit/s, for "delay" ms
- * @error: return location
  *
  * Returns: whether it was done
  */

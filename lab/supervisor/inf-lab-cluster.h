@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLabCluster InfLabCluster;
 
 InfLabCluster *inf_lab_cluster_new (const char *lab_dir, guint n_hosts, const char *const *share,
@@ -15,5 +13,3 @@ void inf_lab_cluster_reap (InfLabCluster *machines);
 void inf_lab_cluster_free (InfLabCluster *machines);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLabCluster, inf_lab_cluster_free)
-
-G_END_DECLS

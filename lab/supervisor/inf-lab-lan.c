@@ -80,7 +80,6 @@ ip_batch (const char *commands, GError **error)
 
 /**
  * inf_lab_lan_make:
- * @error: return location
  *
  * Makes the switch in this network namespace. It floods multicast (no snooping): with nobody on the
  * network to ask for memberships, a snooping bridge forgets them.
@@ -101,7 +100,6 @@ inf_lab_lan_make (GError **error)
  * @indices: (array length=n): numbers of hosts
  * @pids: (array length=n): their first processes
  * @n: how many
- * @error: return location
  *
  * Gives each an eth0 that is connected to the switch.
  *
@@ -126,7 +124,6 @@ inf_lab_lan_plug (const guint *indices, const GPid *pids, guint n, GError **erro
 /**
  * inf_lab_lan_unplug:
  * @index: the number of a host
- * @error: return location
  *
  * Returns: whether its port is gone, and its eth0 with it
  */
@@ -141,7 +138,6 @@ inf_lab_lan_unplug (guint index, GError **error)
 /**
  * inf_lab_lan_lengthen:
  * @index: the number of a host with a port of its own
- * @error: return location
  *
  * Returns: whether its card now leads to "pN" and the switch to "qN", with nothing between them yet
  */
@@ -160,7 +156,6 @@ inf_lab_lan_lengthen (guint index, GError **error)
 /**
  * inf_lab_lan_shorten:
  * @index: the number of a host whose wire was lengthened
- * @error: return location
  *
  * Returns: whether its card leads to the switch again
  */
@@ -178,7 +173,6 @@ inf_lab_lan_shorten (guint index, GError **error)
  * @index: the number of a host
  * @is_long: whether its wire was lengthened
  * @connected: whether its port forwards
- * @error: return location
  *
  * A port that doesn't forward drops every frame in both directions while the card's link stays up:
  * nobody is told, as when a cable is pulled two switches further on.
@@ -230,7 +224,6 @@ inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv)
  * @index: the number of a host
  * @mbit: what the switch may send to it in a second, in 10^6 bits; 0 for as much as it can, which
  *   is an error when there is no limit
- * @error: return location
  *
  * Returns: whether it was set
  */

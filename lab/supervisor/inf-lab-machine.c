@@ -89,7 +89,6 @@ become_host (int init_fd, int listen_fd)
 /**
  * inf_lab_machine_spawn:
  * @machine: a host that is down
- * @error: return location
  *
  * Starts its first process, which then waits to be configured.
  *
@@ -129,7 +128,6 @@ inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
  * @share: (array zero-terminated=1): the paths that stay visible in it
  * @router: the number of the host that leads out of the lab; 0: none
  * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs that are there
- * @error: return location
  *
  * Lets it set itself up; inf_lab_machine_await() tells when it has.
  *
@@ -150,7 +148,6 @@ inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const ch
 /**
  * inf_lab_machine_await:
  * @machine: a host that is being configured
- * @error: return location
  *
  * Returns: whether it is up and takes commands
  */

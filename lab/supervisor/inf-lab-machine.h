@@ -2,12 +2,9 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLabMachine:
  * @index: its number, from 1
- * @name: its name
  * @dir: its directory
  * @pid: its first process, 0 while it is down
  * @init_fd: the keeper's end of the socket pair with that process, -1 while it is down
@@ -32,5 +29,3 @@ gboolean inf_lab_machine_await (InfLabMachine *machine, GError **error);
 void inf_lab_machine_kill (InfLabMachine *machine);
 void inf_lab_machine_forget (InfLabMachine *machine);
 void inf_lab_machine_clear (InfLabMachine *machine);
-
-G_END_DECLS

@@ -63,7 +63,6 @@ enter (GError **error)
 
 /**
  * inf_lab_namespace_enter:
- * @error: return location
  *
  * Moves this process (which must have one thread) into a network and a mount namespace of its own,
  * where it may do as root does: as it is when it has the privilege, else through a user namespace.

@@ -232,7 +232,6 @@ has_ended (gpointer user_data)
 
 /**
  * inf_cli_run_wait_for:
- * @run: a run
  * @condition: what to wait for
  * @user_data: for @condition
  *

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfCliRun:
  * @process: the program
@@ -51,5 +49,3 @@ void inf_cli_remove_state_dir (char *state_dir);
   G_STMT_END
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCliRun, inf_cli_run_free)
-
-G_END_DECLS

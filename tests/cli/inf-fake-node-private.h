@@ -2,8 +2,6 @@
 
 #include "tests/cli/inf-fake-node.h"
 
-G_BEGIN_DECLS
-
 /* Whose call of what is answered by whom */
 typedef struct
 {
@@ -31,5 +29,3 @@ gboolean inf_fake_node_on_plain_call (GDBusInterfaceSkeleton *skeleton,
 gboolean inf_fake_node_on_plain_call_1 (GDBusInterfaceSkeleton *skeleton,
                                         GDBusMethodInvocation *invocation, gpointer argument,
                                         InfFakeNode *fake);
-
-G_END_DECLS

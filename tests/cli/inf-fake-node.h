@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfFakeNode:
  * @state_dir: its state directory
@@ -79,5 +77,3 @@ void inf_fake_node_hang_up (InfFakeNode *fake);
 void inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFakeNode, inf_fake_node_free)
-
-G_END_DECLS

@@ -42,7 +42,6 @@ inf_client_fixture_set_up (InfClientFixture *fixture, gconstpointer data)
 
 /**
  * inf_client_fixture_open:
- * @fixture: the fixture
  * @page: the screen to show
  *
  * Opens the window; what the node was told before is there when it does.

@@ -4,8 +4,6 @@
 #include "tests/client-app/inf-client-scenario.h"
 #include "tests/widgets/inf-gui-test.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfClientFixture:
  * @dir: the state directory of the node
@@ -41,5 +39,3 @@ GtkWidget *inf_client_fixture_find_dialog (void);
 #define INF_CLIENT_TEST(path, function)                                                            \
   g_test_add (path, InfClientFixture, NULL, inf_client_fixture_set_up, function,                   \
               inf_client_fixture_tear_down)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "tests/widgets/inf-desktop-node.h"
 
-G_BEGIN_DECLS
-
 /* Of the app in a chat room */
 #define INF_CLIENT_SCENARIO_VISIT 7
 
@@ -16,5 +14,3 @@ void inf_client_scenario_open_rooms (InfDesktopNode *node);
 void inf_client_scenario_talk (InfDesktopNode *node);
 void inf_client_scenario_chat (InfDesktopNode *node, const char *event);
 void inf_client_scenario_lack (InfDesktopNode *node);
-
-G_END_DECLS

@@ -146,7 +146,6 @@ on_called (InfDesktopNode *node, const char *method, GVariant *arguments, gpoint
 
 /**
  * inf_jobs_scenario_many:
- * @node: the node
  * @n_jobs: how many there are; the %INF_JOBS_SCENARIO_RUNNING newest run
  *
  * They are named job00001 and on, the newest last, and made before the first is asked for: it is

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* A disk that can be stopped, full, or broken, below all databases of a test's process */
 typedef struct
 {
@@ -19,5 +17,3 @@ extern FakeDisk fake_disk;
 
 void fake_disk_install (void);
 void fake_disk_set (gboolean *flag, gboolean value);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include <glib.h>
 #include <sqlite3.h>
 
-G_BEGIN_DECLS
-
 /* Replacements for SQLite's file operations, in all databases that InfDb opens afterward */
 typedef struct
 {
@@ -17,5 +15,3 @@ typedef struct
 void vfs_hooks_install (const VfsHooks *hooks);
 const sqlite3_io_methods *vfs_hooks_get_real (sqlite3_file *file);
 const char *vfs_hooks_get_path (sqlite3_file *file);
-
-G_END_DECLS

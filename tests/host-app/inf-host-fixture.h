@@ -4,8 +4,6 @@
 #include "tests/widgets/inf-desktop-node.h"
 #include "tests/widgets/inf-gui-test.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfHostFixture:
  *
@@ -32,5 +30,3 @@ void inf_host_fixture_shoot (InfHostFixture *fixture, const char *name);
 
 gboolean inf_host_fixture_was_called (InfHostFixture *fixture, const char *call);
 GtkWidget *inf_host_fixture_find_dialog (GtkWidget *parent);
-
-G_END_DECLS

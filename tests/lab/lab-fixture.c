@@ -80,7 +80,6 @@ lab_fixture_start_with_internet (guint n_hosts, const char *const *outside)
 
 /**
  * lab_fixture_sh:
- * @lab: a lab
  * @host: a host's name
  * @script: for sh
  * @ret_out: (out) (nullable): stdout and stderr, without the last newline
@@ -141,7 +140,6 @@ lab_fixture_program (const char *name)
 
 /**
  * lab_fixture_net:
- * @lab: a lab
  * @host: a host's name
  * @words: (array zero-terminated=1): what to call lab-net with
  * @in_fd: its stdin, or -1
@@ -170,7 +168,6 @@ lab_fixture_net (InfLab *lab, const char *host, const char *const *words, int in
 
 /**
  * lab_fixture_receiver:
- * @lab: a lab
  * @host: a host's name
  * @group: (nullable): a multicast group to join
  *
@@ -196,7 +193,6 @@ lab_fixture_receiver (InfLab *lab, const char *host, const char *group)
 
 /**
  * lab_fixture_send:
- * @lab: a lab
  * @from: the host that sends
  * @address: where to
  * @text: what the datagrams start with
@@ -218,7 +214,6 @@ lab_fixture_send (InfLab *lab, const char *from, const char *address, const char
 
 /**
  * lab_fixture_count:
- * @receiver: a receiver
  * @text: what datagrams started with
  *
  * Returns: how many of them have arrived
@@ -254,7 +249,6 @@ has_arrived (gpointer data)
 
 /**
  * lab_fixture_await:
- * @receiver: a receiver
  * @text: what a datagram starts with
  *
  * Waits until one has arrived; then so have all that were sent before it on the same way.

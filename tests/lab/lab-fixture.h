@@ -2,8 +2,6 @@
 
 #include "lab/inf-lab.h"
 
-G_BEGIN_DECLS
-
 #define LAB_FIXTURE_TIMEOUT_MS 20000
 #define LAB_FIXTURE_PORT "9000"
 
@@ -37,5 +35,3 @@ void lab_fixture_await (LabReceiver *receiver, const char *text);
 void lab_fixture_receiver_free (LabReceiver *receiver);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (LabReceiver, lab_fixture_receiver_free)
-
-G_END_DECLS

@@ -35,7 +35,6 @@ comes_before (const InfEvent *a, const InfEvent *b)
 
 /**
  * inf_event_queue_push:
- * @queue: a queue
  * @event: copied; what its data points to stays the caller's
  */
 void
@@ -57,7 +56,6 @@ inf_event_queue_push (InfEventQueue *queue, const InfEvent *event)
 
 /**
  * inf_event_queue_peek:
- * @queue: a queue
  *
  * Returns: (nullable): the earliest event, until the next call
  */
@@ -80,7 +78,6 @@ earliest_child (const InfEvent *events, guint n_events, guint place)
 
 /**
  * inf_event_queue_pop:
- * @queue: a queue
  * @ret_event: (out): the earliest event; left alone when there is none
  *
  * Returns: whether there was one

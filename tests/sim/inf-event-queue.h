@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEvent:
  * @at_us: when it happens
@@ -39,5 +37,3 @@ const InfEvent *inf_event_queue_peek (const InfEventQueue *queue);
 gboolean inf_event_queue_pop (InfEventQueue *queue, InfEvent *ret_event);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfEventQueue, inf_event_queue_free)
-
-G_END_DECLS

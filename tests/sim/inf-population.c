@@ -125,7 +125,6 @@ inf_population_get_hint (const InfPopulation *population, guint number)
 
 /**
  * inf_population_find:
- * @population: a population
  * @hint: the beginning of a peer's id
  * @ret_number: (out): whose it is; left alone when it is nobody's
  *

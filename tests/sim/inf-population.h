@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_POPULATION_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
 /**
@@ -25,5 +23,3 @@ guint64 inf_population_get_hint (const InfPopulation *population, guint number);
 gboolean inf_population_find (const InfPopulation *population, guint64 hint, guint *ret_number);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPopulation, inf_population_free)
-
-G_END_DECLS

@@ -39,7 +39,6 @@ inf_scenario_get_all (guint *ret_n_scenarios)
 
 /**
  * inf_scenario_find:
- * @name: a name
  *
  * Returns: (transfer none) (nullable): the scenario
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* How long a node's news waits for the next telling: rounds are counted in these. */
 #define INF_SCENARIO_ROUND_US (200 * 1000)
 #define INF_SCENARIO_SECOND_US G_GINT64_CONSTANT (1000000)
@@ -75,5 +73,3 @@ InfSim *inf_scenario_make_sim (const InfScenarioOptions *options, guint run);
 void inf_scenario_end_run (InfSimRow *row, InfSim *sim);
 guint inf_scenario_draw_running (InfSim *sim);
 void inf_scenario_start_strangers (InfSim *sim);
-
-G_END_DECLS

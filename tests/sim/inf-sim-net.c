@@ -70,7 +70,6 @@ inf_sim_net_set_loss (InfSimNet *net, double loss)
 /**
  * inf_sim_net_set_side:
  * @net: a network
- * @node: a node
  * @side: nothing passes between nodes of different sides; all begin on side 0
  */
 void

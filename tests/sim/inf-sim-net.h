@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSimDelay:
  * @INF_SIM_LAN: 0.2 to 2 ms one way, mostly short
@@ -41,5 +39,3 @@ gint64 inf_sim_net_draw_delay_us (InfSimNet *net, guint from, guint to);
 gboolean inf_sim_net_carry (InfSimNet *net, guint from, guint to, gint64 *ret_delay_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSimNet, inf_sim_net_free)
-
-G_END_DECLS

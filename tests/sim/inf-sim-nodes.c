@@ -15,7 +15,6 @@
 
 /**
  * inf_sim_start:
- * @sim: a simulation
  * @number: a node that has no process
  *
  * Starts it as a driver would, with an incarnation above the one that was written down.
@@ -43,7 +42,6 @@ inf_sim_start (InfSim *sim, guint number)
 
 /**
  * inf_sim_add_seed:
- * @sim: a simulation
  * @number: a running node
  * @seed: another, whose address it is told
  */
@@ -137,7 +135,6 @@ end_process (InfSim *sim, guint number, InfSimLife life)
 
 /**
  * inf_sim_kill:
- * @sim: a simulation
  * @number: a node whose process ends without a word; its kernel goes on
  */
 void
@@ -148,7 +145,6 @@ inf_sim_kill (InfSim *sim, guint number)
 
 /**
  * inf_sim_lose:
- * @sim: a simulation
  * @number: a node whose machine or cable is gone
  */
 void
@@ -159,7 +155,6 @@ inf_sim_lose (InfSim *sim, guint number)
 
 /**
  * inf_sim_stop:
- * @sim: a simulation
  * @number: a running node that is not scheduled any more, as after SIGSTOP
  */
 void
@@ -173,7 +168,6 @@ inf_sim_stop (InfSim *sim, guint number)
 
 /**
  * inf_sim_resume:
- * @sim: a simulation
  * @number: a stopped node; notices as infinityd would that it stood still, and reads what has
  *   arrived meanwhile before its timers run
  */

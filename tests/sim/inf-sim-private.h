@@ -3,8 +3,6 @@
 #include "tests/sim/inf-event-queue.h"
 #include "tests/sim/inf-sim.h"
 
-G_BEGIN_DECLS
-
 enum
 {
   INF_SIM_EVENT_TIMER,
@@ -61,5 +59,3 @@ void inf_sim_deliver_inbox (InfSim *sim, guint number);
 /* inf-sim-tcp-probe.c */
 void inf_sim_tcp_probe (InfSim *sim, guint from, guint to);
 void inf_sim_tell_tcp_probed (InfSim *sim, const InfEvent *event);
-
-G_END_DECLS

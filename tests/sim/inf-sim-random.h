@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSimRandom:
  * @state: the seed, then whatever follows from it
@@ -20,5 +18,3 @@ guint64 inf_sim_random_below (InfSimRandom *random, guint64 end);
 gint64 inf_sim_random_between (InfSimRandom *random, gint64 first, gint64 last);
 double inf_sim_random_unit (InfSimRandom *random);
 guint64 inf_sim_mix (guint64 a, guint64 b);
-
-G_END_DECLS

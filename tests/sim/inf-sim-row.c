@@ -66,7 +66,6 @@ inf_sim_row_set_extra (InfSimRow *row, const char *key, double value)
 
 /**
  * inf_sim_row_get_extra:
- * @row: a row
  * @key: as given to inf_sim_row_set_extra()
  *
  * Returns: the figure, 0 where there is none
@@ -106,7 +105,6 @@ inf_sim_quantile (GArray *values, double quantile)
 
 /**
  * inf_sim_row_holds:
- * @row: a row
  *
  * Returns: whether every run came to its end within the limit
  */
@@ -132,7 +130,6 @@ append_number (GString *json, const char *key, double value)
 
 /**
  * inf_sim_row_to_json:
- * @row: a row
  *
  * Returns: (transfer full): one JSON object in one line; sim/README.md names its keys
  */

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SIM_ROW_MAX_EXTRAS 10
 
 /**
@@ -76,5 +74,3 @@ char *inf_sim_row_to_text (const InfSimRow *row);
 const char *inf_sim_row_get_heading (void);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSimRow, inf_sim_row_free)
-
-G_END_DECLS

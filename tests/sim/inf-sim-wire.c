@@ -110,7 +110,6 @@ tell (InfSim *sim, guint number, const InfSwimAction *action)
 
 /**
  * inf_sim_collect:
- * @sim: a simulation
  * @number: a node whose core was called
  *
  * Does what the core wants, as a driver would.

@@ -90,7 +90,6 @@ inf_sim_get_now_us (const InfSim *sim)
 
 /**
  * inf_sim_get_trace:
- * @sim: a simulation
  *
  * Returns: a hash over every event so far, with the bytes of every datagram
  */
@@ -108,7 +107,6 @@ inf_sim_get_net (InfSim *sim)
 
 /**
  * inf_sim_get_random:
- * @sim: a simulation
  *
  * Returns: (transfer none): for what a scenario leaves to chance
  */
@@ -132,7 +130,6 @@ inf_sim_count_events (const InfSim *sim)
 
 /**
  * inf_sim_get_swim:
- * @sim: a simulation
  * @node: a number
  *
  * Returns: (transfer none) (nullable): its core, while it has a process; call inf_sim_collect()
@@ -152,7 +149,6 @@ inf_sim_get_life (const InfSim *sim, guint node)
 
 /**
  * inf_sim_find_peer:
- * @sim: a simulation
  * @node: who is asked
  * @subject: about whom
  *
@@ -175,7 +171,6 @@ inf_sim_set_multicast (InfSim *sim, gboolean has_multicast)
 
 /**
  * inf_sim_observe:
- * @sim: a simulation
  * @observer: called for whatever cores tell of their peers
  * @data: for @observer
  */
@@ -195,7 +190,6 @@ typedef struct
 
 /**
  * inf_sim_at:
- * @sim: a simulation
  * @at_us: when, in the simulator's time
  * @call: what is called then
  * @node: for @call
@@ -229,7 +223,6 @@ to_local_us (const InfSimNode *node, gint64 now_us)
 
 /**
  * inf_sim_get_local_us:
- * @sim: a simulation
  * @node: a number
  *
  * Returns: the time on that node's own monotonic clock
@@ -310,7 +303,6 @@ handle (InfSim *sim, InfEvent *event)
 
 /**
  * inf_sim_run:
- * @sim: a simulation
  * @for_us: for how long, in virtual time
  */
 void
@@ -321,7 +313,6 @@ inf_sim_run (InfSim *sim, gint64 for_us)
 
 /**
  * inf_sim_run_until:
- * @sim: a simulation
  * @predicate: (nullable): asked after every event
  * @data: for @predicate
  * @at_most_us: how long to go on at most, in virtual time

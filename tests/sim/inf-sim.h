@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSimConfig:
  * @n_nodes: how many; at most as many as the population has
@@ -70,7 +68,6 @@ typedef struct _InfSim InfSim;
  * @node: which node tells
  * @what: what its core says of @subject, from %INF_SWIM_JOINED to %INF_SWIM_LEFT
  * @subject: the peer's number
- * @data: as given
  */
 typedef void (*InfSimObserver) (InfSim *sim, guint node, InfSwimActionType what, guint subject,
                                 gpointer data);
@@ -112,5 +109,3 @@ void inf_sim_run (InfSim *sim, gint64 for_us);
 gint64 inf_sim_run_until (InfSim *sim, InfSimPredicate predicate, gpointer data, gint64 at_most_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSim, inf_sim_free)
-
-G_END_DECLS

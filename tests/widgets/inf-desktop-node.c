@@ -283,7 +283,6 @@ emit_on (InfDesktopNode *node, const char *interface, const char *signal, GVaria
 
 /**
  * inf_desktop_node_set:
- * @node: the node
  * @property: such as "Node1.State"
  * @value: its value now, in the text form of GVariant; who is connected is told
  */

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfDesktopNode InfDesktopNode;
 
 /**
@@ -34,5 +32,3 @@ void inf_desktop_node_hang_up (InfDesktopNode *node);
 void inf_desktop_node_forget_calls (InfDesktopNode *node);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDesktopNode, inf_desktop_node_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 /**
  * INF_GUI_WAIT:
  *
@@ -33,5 +31,3 @@ void inf_gui_test_settle (GtkWidget *widget);
 
 void inf_gui_test_screenshot (GtkWindow *window, const char *name);
 void inf_gui_test_screenshots (GtkWindow *window, const char *name);
-
-G_END_DECLS

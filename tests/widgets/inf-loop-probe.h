@@ -2,8 +2,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfFrameTimes:
  * @median_ms: of the work of making a frame
@@ -29,5 +27,3 @@ InfFrameTimes inf_loop_probe_frames (GtkWidget *window, guint n_frames, InfLoopP
 
 void inf_loop_probe_begin (void);
 double inf_loop_probe_end (void);
-
-G_END_DECLS

@@ -2,8 +2,4 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 void inf_app_start (void);
-
-G_END_DECLS

@@ -207,7 +207,6 @@ inf_application_get_settings (InfApplication *self)
 
 /**
  * inf_application_set_keys:
- * @self: the application
  * @keys: what to press for an action, in place of what was pressed for it
  * @n_keys: how many
  */
@@ -220,7 +219,6 @@ inf_application_set_keys (InfApplication *self, const InfApplicationKeys *keys, 
 
 /**
  * inf_application_present:
- * @self: the application
  *
  * Shows the window, the same one as before where there was one. A new one is shown with its first
  * page: as soon as it is known whether infinityd runs, which takes no time where it answers. Where

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_APPLICATION (inf_application_get_type ())
 G_DECLARE_DERIVABLE_TYPE (InfApplication, inf_application, INF, APPLICATION, AdwApplication)
 
@@ -37,5 +35,3 @@ InfService *inf_application_get_service (InfApplication *self);
 GSettings *inf_application_get_settings (InfApplication *self);
 void inf_application_set_keys (InfApplication *self, const InfApplicationKeys *keys, guint n_keys);
 GtkWindow *inf_application_present (InfApplication *self);
-
-G_END_DECLS

@@ -203,7 +203,6 @@ inf_gate_set_service (InfGate *self, InfService *service)
 
 /**
  * inf_gate_take_invite:
- * @self: the gate
  * @text: an invite that was opened
  *
  * Returns: whether it is of use: %FALSE where this computer is in a grid already

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_GATE (inf_gate_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfGate, inf_gate, INF, GATE, AdwBin)
@@ -14,5 +12,3 @@ const char *inf_gate_get_page (InfGate *self);
 
 void inf_gate_set_service (InfGate *self, InfService *service);
 gboolean inf_gate_take_invite (InfGate *self, const char *text);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfIdentityDialogFunc:
  * @owner: who asked
@@ -26,5 +24,3 @@ typedef void (*InfIdentityDialogDone) (gpointer owner, const char *problem);
 void inf_identity_dialog_open (GtkWindow *parent, InfIdentityDialogFunc func, GObject *owner);
 void inf_identity_dialog_save (GtkWindow *parent, GBytes *bytes, const char *name,
                                InfIdentityDialogDone done, GObject *owner);
-
-G_END_DECLS

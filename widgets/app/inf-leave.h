@@ -2,8 +2,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLeaveFunc:
  * @window: what was asked about
@@ -12,5 +10,3 @@ G_BEGIN_DECLS
 typedef void (*InfLeaveFunc) (gpointer window, const char *how);
 
 void inf_leave_ask (GtkWindow *window, const char *heading, const char *body, InfLeaveFunc leave);
-
-G_END_DECLS

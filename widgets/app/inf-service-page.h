@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_SERVICE_PAGE (inf_service_page_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfServicePage, inf_service_page, INF, SERVICE_PAGE, AdwBin)
@@ -13,5 +11,3 @@ G_DECLARE_FINAL_TYPE (InfServicePage, inf_service_page, INF, SERVICE_PAGE, AdwBi
 GtkWidget *inf_service_page_new (InfService *service);
 
 void inf_service_page_set_service (InfServicePage *self, InfService *service);
-
-G_END_DECLS

@@ -574,7 +574,6 @@ inf_sign_in_find_invite (const char *text)
 
 /**
  * inf_sign_in_take_invite:
- * @self: the page
  * @text: as in inf_sign_in_find_invite()
  *
  * Fills the invite in; the person still presses Join.

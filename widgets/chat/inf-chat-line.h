@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfChatMark:
  * @INF_CHAT_WAITING: said here, and not taken by the room yet
@@ -50,5 +48,3 @@ InfChatLine *inf_chat_line_new_news (const char *text);
 const InfChatFacts *inf_chat_line_get_facts (InfChatLine *self);
 
 void inf_chat_line_set_mark (InfChatLine *self, InfChatMark mark);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CHAT_PAGE (inf_chat_page_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfChatPage, inf_chat_page, INF, CHAT_PAGE, AdwBin)
@@ -13,5 +11,3 @@ G_DECLARE_FINAL_TYPE (InfChatPage, inf_chat_page, INF, CHAT_PAGE, AdwBin)
 void inf_chat_page_set_list (InfChatPage *self, InfConversationList *list);
 void inf_chat_page_show_room (InfChatPage *self, const char *room);
 void inf_chat_page_search (InfChatPage *self);
-
-G_END_DECLS

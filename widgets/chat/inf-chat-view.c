@@ -475,7 +475,6 @@ inf_chat_view_init (InfChatView *self)
 
 /**
  * inf_chat_view_set_conversation:
- * @self: the view
  * @list: (nullable): whose it is
  * @conversation: (nullable): what it shows from now on
  */

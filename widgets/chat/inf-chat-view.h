@@ -4,8 +4,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CHAT_VIEW (inf_chat_view_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfChatView, inf_chat_view, INF, CHAT_VIEW, AdwBin)
@@ -16,5 +14,3 @@ void inf_chat_view_set_conversation (InfChatView *self, InfConversationList *lis
                                      InfConversation *conversation);
 void inf_chat_view_write (InfChatView *self);
 void inf_chat_view_search (InfChatView *self);
-
-G_END_DECLS

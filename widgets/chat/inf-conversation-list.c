@@ -257,7 +257,6 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_conversation_list_open:
- * @self: the rooms
  * @room: a name
  *
  * Opens a room on this computer, and enters it. Where somebody has one of that name open, that is
@@ -320,7 +319,6 @@ on_said (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_conversation_list_say:
- * @self: the rooms
  * @conversation: one that is visited
  * @verb: as in Chat1.Say: said, told, muted, unmuted, removed, readmitted
  * @whom: a peer's id, "" for all
@@ -382,7 +380,6 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_conversation_list_search_async:
- * @self: the rooms
  * @conversation: the room
  * @text: what is looked for, in whatever case
  *

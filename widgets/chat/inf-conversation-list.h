@@ -3,8 +3,6 @@
 #include "libinfinity/inf-service.h"
 #include "widgets/chat/inf-conversation.h"
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_CONVERSATION_LIST (inf_conversation_list_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfConversationList, inf_conversation_list, INF, CONVERSATION_LIST, GObject)
@@ -28,5 +26,3 @@ void inf_conversation_list_search_async (InfConversationList *self, InfConversat
                                          const char *text, GCancellable *cancellable,
                                          GAsyncReadyCallback callback, gpointer user_data);
 GListModel *inf_conversation_list_search_finish (GAsyncResult *result, GError **error);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfConversationState:
  * @INF_CONVERSATION_AWAY: the room is known, and not entered
@@ -49,5 +47,3 @@ void inf_conversation_take (InfConversation *self, GVariant *event);
 void inf_conversation_wait_for (InfConversation *self, const char *text);
 void inf_conversation_fail (InfConversation *self, const char *text, const char *why);
 void inf_conversation_end (InfConversation *self, const char *why);
-
-G_END_DECLS

@@ -158,7 +158,6 @@ count_plain (const guint8 *data, gsize size_bytes)
  * inf_log_cleaner_feed:
  * @self: where the last piece ended
  * @data: (array length=size_bytes): what a program printed next; anything
- * @size_bytes: its length
  * @out: what to append its text to: lines that end with `\n`; a `\r` says that what follows stands
  *   in the place of the line so far
  * @runs: (nullable) (element-type InfLogRun): gets the places in @out where the style changes

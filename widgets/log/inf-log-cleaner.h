@@ -2,8 +2,6 @@
 
 #include "widgets/log/inf-log-style.h"
 
-G_BEGIN_DECLS
-
 #define INF_LOG_MAX_SEQUENCE_BYTES 64
 
 /**
@@ -25,5 +23,3 @@ typedef struct
 
 void inf_log_cleaner_feed (InfLogCleaner *self, const guint8 *data, gsize size_bytes, GString *out,
                            GArray *runs);
-
-G_END_DECLS

@@ -315,9 +315,7 @@ add_cleaned (InfLogLines *self, gsize start, gsize end)
 
 /**
  * inf_log_lines_append:
- * @self: a log
  * @data: (array length=size_bytes): what was printed next, anything
- * @size_bytes: its length
  *
  * What inf_log_lines_peek_row() and inf_log_lines_peek_block() gave holds no longer.
  */
@@ -376,7 +374,6 @@ get_block (InfLogLines *self, guint64 index)
 
 /**
  * inf_log_lines_peek_block:
- * @self: a log
  * @index: the number of a block that is kept
  * @ret_block: (out): the block; its text is the log's, and ends with a 0 that does not count
  */
@@ -410,7 +407,6 @@ inf_log_lines_find_block (InfLogLines *self, guint64 row)
 
 /**
  * inf_log_lines_find_row:
- * @self: a log
  * @block: the number of a block that is kept
  * @offset: a place in its text, in bytes
  * @ret_start: (out): where in the text the row begins
@@ -453,7 +449,6 @@ peek_whole_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
 
 /**
  * inf_log_lines_peek_row:
- * @self: a log
  * @row: the number of a row that is kept
  * @ret_size_bytes: (out): its length
  *
@@ -472,7 +467,6 @@ inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
 
 /**
  * inf_log_lines_dup_attributes:
- * @self: a log
  * @row: the number of a row that is kept
  *
  * Returns: (transfer full): the colours and effects that the program gave its text
@@ -499,7 +493,6 @@ inf_log_lines_dup_attributes (InfLogLines *self, guint64 row)
 
 /**
  * inf_log_lines_dup_rows:
- * @self: a log
  * @first: a row
  * @end: the row after the last; rows that are not kept are left out
  *

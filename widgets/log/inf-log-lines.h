@@ -2,8 +2,6 @@
 
 #include <pango/pango.h>
 
-G_BEGIN_DECLS
-
 /* A line longer than this many bytes is folded into several rows. */
 #define INF_LOG_ROW_MAX_BYTES 1024
 
@@ -50,5 +48,3 @@ guint64 inf_log_lines_find_block (InfLogLines *self, guint64 row);
 guint64 inf_log_lines_find_row (InfLogLines *self, guint64 block, gsize offset, gsize *ret_start);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLogLines, inf_log_lines_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "widgets/log/inf-log-rows.h"
 
-G_BEGIN_DECLS
-
 /* A child, and what it shows. */
 typedef struct
 {
@@ -57,5 +55,3 @@ guint64 inf_log_rows_pick_row (InfLogRows *self, double y);
 gsize inf_log_rows_pick_byte (InfLogRows *self, double x, double y);
 void inf_log_rows_mark_selection (InfLogRows *self, guint64 row, PangoAttrList *attributes);
 void inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context);
-
-G_END_DECLS

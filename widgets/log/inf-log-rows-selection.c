@@ -30,7 +30,6 @@ move_cursor (InfLogRows *self, guint64 row, gboolean is_extending)
 
 /**
  * inf_log_rows_get_selection:
- * @self: rows
  * @ret_first: (out): the first that is selected
  * @ret_end: (out): the one after the last
  *

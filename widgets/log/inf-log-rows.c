@@ -530,7 +530,6 @@ inf_log_rows_init (InfLogRows *self)
 
 /**
  * inf_log_rows_set_log:
- * @self: rows
  * @lines: (nullable): what they show; it has to live until another, or %NULL, is set
  * @search: (nullable): what is marked in them
  */

@@ -80,7 +80,6 @@ follow_blocks (InfLogSearch *self)
 
 /**
  * inf_log_search_set_text:
- * @self: a search
  * @text: what to look for, literally; "" for nothing
  */
 void
@@ -141,7 +140,6 @@ inf_log_search_is_done (InfLogSearch *self)
 
 /**
  * inf_log_search_step:
- * @self: a search
  *
  * Looks through one more block: a millisecond or a few.
  *
@@ -271,7 +269,6 @@ inf_log_search_find (InfLogSearch *self, guint64 row, gsize offset, gboolean is_
 
 /**
  * inf_log_search_each_in_row:
- * @self: a search
  * @row: a row that is kept
  * @func: called with every match that begins and ends in it
  * @user_data: for @func

@@ -2,8 +2,6 @@
 
 #include "widgets/log/inf-log-lines.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfLogSearch InfLogSearch;
 
 /**
@@ -50,5 +48,3 @@ void inf_log_search_each_in_row (InfLogSearch *self, guint64 row, InfLogMatchFun
                                  gpointer user_data);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLogSearch, inf_log_search_free)
-
-G_END_DECLS

@@ -66,7 +66,6 @@ take_colour (const char **parameters)
 
 /**
  * inf_log_style_change:
- * @style: a style
  * @parameters: what stands between "ESC [" and "m"; anything
  */
 void
@@ -120,7 +119,6 @@ choose_foreground (const InfLogStyle *style)
 
 /**
  * inf_log_style_add_attributes:
- * @style: a style
  * @start: where its text begins, in bytes
  * @end: where it ends
  * @attributes: gets what makes it look so

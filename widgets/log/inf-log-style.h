@@ -2,8 +2,6 @@
 
 #include <pango/pango.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfLogStyle:
  *
@@ -31,5 +29,3 @@ typedef struct
 void inf_log_style_change (InfLogStyle *style, const char *parameters);
 void inf_log_style_add_attributes (const InfLogStyle *style, guint start, guint end,
                                    PangoAttrList *attributes);
-
-G_END_DECLS

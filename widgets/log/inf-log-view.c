@@ -263,7 +263,6 @@ inf_log_view_get_n_lines (InfLogView *self)
 
 /**
  * inf_log_view_append:
- * @self: a view
  * @data: (array length=size_bytes): what the log has in addition; whole characters or lines are not
  *   needed
  * @size_bytes: its length; some hundred KiB at a time, so that the main loop has its turn

@@ -2,8 +2,6 @@
 
 #include <adwaita.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_LOG_VIEW (inf_log_view_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLogView, inf_log_view, INF, LOG_VIEW, AdwBin)
@@ -19,5 +17,3 @@ void inf_log_view_set_loading (InfLogView *self, gboolean is_loading);
 void inf_log_view_set_problem (InfLogView *self, const char *problem);
 void inf_log_view_set_skipped (InfLogView *self, guint64 skipped_bytes);
 void inf_log_view_search (InfLogView *self);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGraphPoint:
  *
@@ -17,5 +15,3 @@ typedef struct
 
 void inf_graph_layout_place (const gint64 *rtts_us, guint n_rtts, InfGraphPoint *ret_points);
 double inf_graph_layout_get_distance (gint64 rtt_us);
-
-G_END_DECLS

@@ -86,7 +86,6 @@ inf_peer_item_get_facts (InfPeerItem *self)
 
 /**
  * inf_peer_item_matches:
- * @self: an item
  * @folded: what is searched, as g_utf8_casefold() makes it
  *
  * Returns: whether its name, id, address or system has it
@@ -125,7 +124,6 @@ take_numbers (InfPeerFacts *facts, GVariant *peer)
 
 /**
  * inf_peer_item_update:
- * @self: an item
  * @peer: what is known of it now; what it does not hold stays as it was
  */
 void

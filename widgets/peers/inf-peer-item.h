@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPeerFacts:
  * @name: its name in the grid
@@ -46,5 +44,3 @@ gboolean inf_peer_item_matches (InfPeerItem *self, const char *folded);
 void inf_peer_item_update (InfPeerItem *self, GVariant *peer);
 
 char *inf_peer_item_describe_state (const char *state);
-
-G_END_DECLS

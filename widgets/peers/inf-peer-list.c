@@ -204,7 +204,6 @@ inf_peer_list_follow (InfPeerList *self, InfService *service)
 
 /**
  * inf_peer_list_set_watched:
- * @self: a list
  * @is_watched: whether somebody looks at it
  *
  * Who looks has the list brought up to date, and kept so; a grid's changes cost a hidden app
@@ -242,7 +241,6 @@ inf_peer_list_replace (InfPeerList *self, GVariant *peers)
 
 /**
  * inf_peer_list_take:
- * @self: a list
  * @id: the whole id of a peer, known or not
  * @told: `a{sv}`, what has changed of it
  */

@@ -6,8 +6,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_PEER_LIST (inf_peer_list_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfPeerList, inf_peer_list, INF, PEER_LIST, InfKeyedList)
@@ -23,5 +21,3 @@ void inf_peer_list_follow (InfPeerList *self, InfService *service);
 void inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched);
 void inf_peer_list_replace (InfPeerList *self, GVariant *peers);
 void inf_peer_list_take (InfPeerList *self, const char *id, GVariant *told);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfAxis:
  * @lower: where it begins
@@ -26,5 +24,3 @@ void inf_axis_fit_binary (InfAxis *axis, double highest, guint max_ticks);
 void inf_axis_fit_credits (InfAxis *axis, double highest, guint max_ticks);
 double inf_axis_get_tick (const InfAxis *axis, guint index);
 double inf_axis_get_fraction (const InfAxis *axis, double value);
-
-G_END_DECLS

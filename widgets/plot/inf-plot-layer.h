@@ -5,8 +5,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPlotLayer:
  * @series: (transfer none): what is drawn
@@ -24,5 +22,3 @@ typedef struct
 
 void inf_plot_layer_draw (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis,
                           const graphene_rect_t *area);
-
-G_END_DECLS

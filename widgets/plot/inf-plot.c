@@ -275,7 +275,6 @@ inf_plot_new (void)
 
 /**
  * inf_plot_set_series:
- * @self: a plot
  * @series: (nullable): what to draw; followed from now on
  * @unit: what its values are
  */
@@ -296,7 +295,6 @@ inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit)
 
 /**
  * inf_plot_set_window:
- * @self: a plot
  * @window_us: how much time the width stands for
  */
 void

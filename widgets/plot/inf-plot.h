@@ -4,8 +4,6 @@
 
 #include <gtk/gtk.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPlotUnit:
  * @INF_PLOT_PERCENT: the axis ends at 100
@@ -35,5 +33,3 @@ void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
 void inf_plot_set_window (InfPlot *self, gint64 window_us);
 void inf_plot_set_label (InfPlot *self, const char *label);
 void inf_plot_set_limit (InfPlot *self, double limit);
-
-G_END_DECLS

@@ -85,7 +85,6 @@ inf_series_get_length (InfSeries *self)
 
 /**
  * inf_series_get_value:
- * @self: a series
  * @index: 0 for the oldest sample, below the length
  *
  * Returns: the sample's value
@@ -100,7 +99,6 @@ inf_series_get_value (InfSeries *self, guint index)
 
 /**
  * inf_series_get_time:
- * @self: a series
  * @index: 0 for the oldest sample, below the length
  *
  * Returns: when the sample was taken, in microseconds of the clock its giver uses
@@ -133,7 +131,6 @@ inf_series_get_highest (InfSeries *self)
 
 /**
  * inf_series_push:
- * @self: a series
  * @time_us: when it was measured; not before the newest sample
  * @value: what was measured; what is no number is left out
  *

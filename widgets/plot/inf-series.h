@@ -2,8 +2,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 #define INF_TYPE_SERIES (inf_series_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfSeries, inf_series, INF, SERIES, GObject)
@@ -18,5 +16,3 @@ double inf_series_get_highest (InfSeries *self);
 
 void inf_series_push (InfSeries *self, gint64 time_us, double value);
 void inf_series_clear (InfSeries *self);
-
-G_END_DECLS

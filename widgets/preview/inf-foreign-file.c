@@ -130,7 +130,6 @@ inf_foreign_file_has_changed (const InfForeignFile *file)
 
 /**
  * inf_foreign_file_read:
- * @file: a file
  * @offset: from which byte on
  * @buffer: (out) (array length=n_bytes): where to
  * @n_bytes: how many

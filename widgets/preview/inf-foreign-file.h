@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfForeignFile InfForeignFile;
 
 InfForeignFile *inf_foreign_file_open (const char *directory, const char *name, GError **error);
@@ -16,5 +14,3 @@ gsize inf_foreign_file_read (const InfForeignFile *file, guint64 offset, gpointe
                              gsize n_bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfForeignFile, inf_foreign_file_unref)
-
-G_END_DECLS

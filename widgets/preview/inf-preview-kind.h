@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPreviewKind:
  * @INF_PREVIEW_EMPTY: no byte
@@ -29,5 +27,3 @@ guint64 inf_preview_kind_count_digits (const guint8 *head, gsize n_head, const g
                                        gsize n_tail, guint64 size_bytes);
 gboolean inf_preview_kind_get_netpbm_size (const guint8 *head, gsize n_head, guint *ret_width,
                                            guint *ret_height);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPreviewLoad:
  * @file: the file, open
@@ -37,5 +35,3 @@ InfPreviewLoad *inf_preview_load_finish (GAsyncResult *result, GError **error);
 void inf_preview_load_free (InfPreviewLoad *load);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewLoad, inf_preview_load_free)
-
-G_END_DECLS

@@ -426,7 +426,6 @@ inf_preview_new (void)
 
 /**
  * inf_preview_show_file:
- * @self: a preview
  * @directory: (type filename): where the file is
  * @name: its name below that, from whoever wrote it
  */

@@ -197,7 +197,6 @@ place_in_line (const InfRowIndex *index, guint64 line_begin, guint row)
 
 /**
  * inf_row_index_locate:
- * @index: an index
  * @row: which row, from 0
  * @ret_place: (out): where it is
  *
@@ -242,7 +241,6 @@ skip_character_rest (const guint8 *bytes, gsize at, gsize limit)
 
 /**
  * inf_row_index_cut:
- * @index: an index
  * @place: where the row is
  * @bytes: (array length=n_bytes): what the file has from there on
  * @n_bytes: inf_row_index_get_reach(), or less where the file ends

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* More rows than this no list has room for: their heights are added up in an int. */
 #define INF_ROW_INDEX_MAX_ROWS 20000000
 
@@ -38,5 +36,3 @@ gboolean inf_row_index_cut (const InfRowIndex *index, const InfRowPlace *place, 
 gboolean inf_row_index_feed (InfRowIndex *index, const guint8 *bytes, gsize n_bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRowIndex, inf_row_index_free)
-
-G_END_DECLS

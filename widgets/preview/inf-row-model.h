@@ -2,8 +2,6 @@
 
 #include "widgets/preview/inf-foreign-file.h"
 
-G_BEGIN_DECLS
-
 /* How much of a file's beginning says whether it has lines. */
 #define INF_ROW_MODEL_HEAD_BYTES (64 * 1024)
 
@@ -17,5 +15,3 @@ gboolean inf_row_model_is_complete (InfRowModel *self);
 gboolean inf_row_model_is_full (InfRowModel *self);
 
 gboolean inf_row_model_are_unbroken (const InfForeignFile *file, GBytes *head);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 #include "discovery/files/swarm/inf-partial.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChunkDownload:
  *
@@ -55,5 +53,3 @@ void inf_chunk_download_close (InfChunkDownload *download);
 
 void inf_chunk_download_join (InfChunkDownload *download);
 void inf_chunk_download_ask (InfChunkDownload *download, guint index, InfPartial *partial);
-
-G_END_DECLS

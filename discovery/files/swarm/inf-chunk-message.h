@@ -3,8 +3,6 @@
 #include "discovery/files/inf-chunk-list.h"
 #include "discovery/files/swarm/inf-seating.h"
 
-G_BEGIN_DECLS
-
 #define INF_SERVICE_CHUNKS "infinity-chunks"
 #define INF_KIND_CHUNK_REQUEST 200
 /* Tells a holder that what it sent of an object did not pass; see inf_file_id_encode(). */
@@ -68,5 +66,3 @@ typedef struct
 void inf_chunk_frame_encode (const InfChunkFrame *frame, guint8 ret_head[INF_CHUNK_FRAME_BYTES]);
 gboolean inf_chunk_frame_decode (InfChunkFrame *ret_frame, const guint8 head[INF_CHUNK_FRAME_BYTES],
                                  guint64 size_bytes);
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/link/inf-splice.h"
 
-G_BEGIN_DECLS
-
 /* A thread's end of an `infinity-chunks` channel. Calls block, and give %FALSE once the channel is
  * over. */
 
@@ -13,5 +11,3 @@ gboolean inf_chunk_socket_read (int fd, void *ret_data, gsize n_bytes);
 gboolean inf_chunk_socket_write (int fd, const void *data, gsize n_bytes);
 gboolean inf_chunk_socket_write_head (int fd, InfChunkFrameType type, guint number,
                                       gsize body_bytes);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/link/inf-links.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfChunkUpload:
  *
@@ -41,5 +39,3 @@ void inf_chunk_upload_close (InfChunkUpload *upload);
 void inf_chunk_upload_tell_have (InfChunkUpload *upload, guint index);
 void inf_chunk_upload_tell_seat (InfChunkUpload *upload, const InfSeat *seat);
 gint64 inf_chunk_upload_get_moved_us (InfChunkUpload *upload);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/files/inf-chunk-list.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfPartial:
  *
@@ -28,5 +26,3 @@ void inf_partial_save (InfPartial *partial);
 gboolean inf_partial_finish (InfPartial *partial, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPartial, inf_partial_unref)
-
-G_END_DECLS

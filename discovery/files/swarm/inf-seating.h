@@ -2,8 +2,6 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-G_BEGIN_DECLS
-
 /* A holder sends to this many of those who fetch an object from it; the others take from their
  * fellows. */
 #define INF_FRONT_SEATS 8
@@ -26,5 +24,3 @@ typedef struct
 
 InfSeat *inf_seating_arrange (const InfPeerId *fetchers, guint n_fetchers);
 gboolean inf_seat_has_fellow (const InfSeat *seat, const InfPeerId *peer_id);
-
-G_END_DECLS

@@ -134,7 +134,6 @@ count_asked (InfSwarmPlan *plan, guint index, int change)
 
 /**
  * inf_swarm_plan_add_source:
- * @plan: a plan
  * @is_holder: whether it has every chunk; else it has what inf_swarm_plan_offer() says
  * @data: (not nullable): what inf_swarm_plan_next() calls it
  */
@@ -189,7 +188,6 @@ inf_swarm_source_moved (InfSwarmSource *source, gsize got_bytes)
 
 /**
  * inf_swarm_plan_arrived:
- * @plan: a plan
  * @source: one that is asked; the chunk that it was sending has passed and is written
  * @now_us: the time
  *
@@ -287,7 +285,6 @@ find_overdue (const InfSwarmPlan *plan, const InfSwarmSource *idle, gint64 now_u
 
 /**
  * inf_swarm_plan_next:
- * @plan: a plan
  * @now_us: the time
  * @ret_index: (out): the chunk to ask for
  *

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SWARM_MAX_SOURCES 8
 /* A fetcher without a front seat asks the holder after all when it is so far behind a chunk a
  * second. */
@@ -39,5 +37,3 @@ guint64 inf_swarm_plan_count_bytes (const InfSwarmPlan *plan);
 gboolean inf_swarm_source_is_asked (const InfSwarmSource *source);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSwarmPlan, inf_swarm_plan_free)
-
-G_END_DECLS

@@ -3,8 +3,6 @@
 #include "discovery/files/inf-fetch-plan.h"
 #include "discovery/files/inf-file-server.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfSwarm:
  *
@@ -44,5 +42,3 @@ void inf_swarm_look (const InfSwarm *swarm, InfMovement *ret_movement);
 
 void inf_swarm_add_holder (InfSwarm *swarm, InfEndpoint *holder);
 void inf_swarm_make_resumable (InfSwarm *swarm);
-
-G_END_DECLS

@@ -58,7 +58,6 @@ inf_accusation_make (const InfKeypair *accuser, const InfGrid *grid, guint64 sub
 /**
  * inf_accusation_verify:
  * @accusation: an accusation, from anyone
- * @grid: the grid
  * @accuser: the key of the member that it names as the accuser
  *
  * Returns: whether that member signed it
@@ -76,7 +75,6 @@ inf_accusation_verify (const InfAccusation *accusation, const InfGrid *grid,
 
 /**
  * inf_accusation_encode:
- * @accusation: an accusation
  * @age_us: how long ago it was made; whatever is above a minute counts as one
  *
  * Returns: (transfer full): it as it travels, %INF_ACCUSATION_SIZE_BYTES long

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_ACCUSATION_SIZE_BYTES 87
 
 /**
@@ -33,5 +31,3 @@ gboolean inf_accusation_verify (const InfAccusation *accusation, const InfGrid *
 
 GBytes *inf_accusation_encode (const InfAccusation *accusation, gint64 age_us);
 gboolean inf_accusation_decode (GBytes *bytes, InfAccusation *ret_accusation, gint64 *ret_age_us);
-
-G_END_DECLS

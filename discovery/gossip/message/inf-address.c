@@ -144,7 +144,6 @@ is_unicast (const InfAddress *address)
 /**
  * inf_address_from_bytes:
  * @data: (array length=size_bytes): what inf_address_to_bytes() wrote, from anyone
- * @size_bytes: its length
  * @ret_address: (out): the address; left alone on failure
  *
  * Returns: whether @data is an address that something can be sent to
@@ -195,7 +194,6 @@ inf_address_is_link (const InfAddress *address)
 
 /**
  * inf_address_to_text:
- * @address: an address
  *
  * Returns: (transfer full): "192.0.2.1:7848", "[2001:db8::1]:7848" or "[fe80::1%2]:7848"
  */
@@ -219,7 +217,6 @@ inf_address_to_text (const InfAddress *address)
 
 /**
  * inf_address_to_sockaddr:
- * @address: an address
  * @ret_sockaddr: (out): the same, of the family that it is of
  *
  * Returns: the size of what was written
@@ -246,7 +243,6 @@ inf_address_to_sockaddr (const InfAddress *address, struct sockaddr_storage *ret
 
 /**
  * inf_address_to_bytes:
- * @address: an address
  * @ret_data: (out): 6 bytes for IPv4, 18 for IPv6: the address and the port, in network order
  *
  * Returns: how many bytes were written; 0 for an IPv6 link-local address and for a link, which

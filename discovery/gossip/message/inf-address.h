@@ -3,12 +3,9 @@
 #include <glib.h>
 #include <sys/socket.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfAddress:
  * @ip: an IPv6 address in network order; IPv4 as ::ffff:a.b.c.d
- * @port: a port
  * @scope: the index of the interface where @ip is an IPv6 link-local address, else 0; means nothing
  *   on another machine
  *
@@ -37,5 +34,3 @@ gboolean inf_address_equal (const InfAddress *a, const InfAddress *b);
 gboolean inf_address_is_ipv4 (const InfAddress *address);
 gboolean inf_address_is_loopback (const InfAddress *address);
 gboolean inf_address_is_link_local (const InfAddress *address);
-
-G_END_DECLS

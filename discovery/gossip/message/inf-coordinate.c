@@ -20,7 +20,6 @@
 
 /**
  * inf_coordinate_is_known:
- * @coordinate: a coordinate
  *
  * Returns: whether it says anything; one of zeros does not
  */
@@ -53,7 +52,6 @@ inf_coordinate_get_distance_us (const InfCoordinate *a, const InfCoordinate *b)
 
 /**
  * inf_coordinate_get_norm_us:
- * @coordinate: a coordinate
  *
  * Returns: its distance to the origin
  */
@@ -107,7 +105,6 @@ read_signed_24 (const guint8 *data)
 
 /**
  * inf_coordinate_to_bytes:
- * @coordinate: a coordinate
  * @ret_data: (out): three times 24 bits of microseconds (x and y signed, height not), and the error
  *   in 255ths; whole numbers, so that nothing that is not a number can be sent
  */
@@ -128,7 +125,6 @@ inf_coordinate_to_bytes (const InfCoordinate *coordinate,
 /**
  * inf_coordinate_from_bytes:
  * @data: (array length=size_bytes): what inf_coordinate_to_bytes() wrote, from anyone
- * @size_bytes: its length
  * @ret_coordinate: (out): the coordinate, which is known; left alone on failure
  *
  * Returns: whether @data is a coordinate that a node can have

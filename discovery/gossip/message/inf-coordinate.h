@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_COORDINATE_SIZE_BYTES 10
 #define INF_COORDINATE_MAX_US 2000000
 
@@ -50,5 +48,3 @@ gboolean inf_coordinate_from_bytes (const guint8 *data, gsize size_bytes,
 void inf_vivaldi_init (InfVivaldi *vivaldi);
 void inf_vivaldi_update (InfVivaldi *vivaldi, const InfCoordinate *other, guint rtt_us,
                          guint32 random);
-
-G_END_DECLS

@@ -80,7 +80,6 @@ derive (const InfGrid *grid, const char *purpose, guint8 ret_key[KEY_SIZE_BYTES]
 /**
  * inf_sealer_new:
  * @keypair: this node's key pair
- * @grid: its grid
  * @session: greater than in every earlier run of this node; its nonces depend on it
  *
  * Returns: (transfer full): a sealer that knows no correspondent yet
@@ -203,7 +202,6 @@ make_statement (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_sessio
 
 /**
  * inf_sealer_learn_session:
- * @sealer: a sealer
  * @hint: a member
  * @session: a run of its process, as its record says; an older one than is known does not count
  */
@@ -244,7 +242,6 @@ seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_sessi
 
 /**
  * inf_sealer_seal:
- * @sealer: a sealer
  * @recipient: the key of a certified member
  * @payload: what is sent
  *
@@ -285,7 +282,6 @@ make_tag (const Correspondent *other, const guint8 header[HEADER_SIZE_BYTES],
 
 /**
  * inf_sealer_seal_multicast:
- * @sealer: a sealer
  * @recipients: (element-type InfPublicKey): of certified members
  * @payload: what is sent, not empty
  *
@@ -352,7 +348,6 @@ first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
 
 /**
  * inf_sealer_seal_first:
- * @sealer: a sealer
  * @payload: what is sent: the sender's certificate must be in it
  *
  * Returns: (transfer full): a datagram that every member can open,
@@ -403,9 +398,7 @@ accept_if_fresh (Correspondent *correspondent, const InfOpened *opened)
 
 /**
  * inf_sealer_open:
- * @sealer: a sealer
  * @data: (array length=size_bytes): a datagram, from anyone
- * @size_bytes: its length
  * @lookup: finds the keys of certified members
  * @lookup_data: for @lookup
  * @ret_opened: (out): what it says; left alone on failure
@@ -467,9 +460,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
 
 /**
  * inf_sealer_is_from:
- * @sealer: a sealer
  * @data: (array length=size_bytes): a datagram, from anyone
- * @size_bytes: its length
  * @hint: a member
  *
  * Returns: whether it claims to be from @hint; nothing of it is proved yet
@@ -488,7 +479,6 @@ inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_byte
 
 /**
  * inf_sealer_is_new:
- * @sealer: a sealer
  * @opened: a first contact, of which nothing is proved yet
  *
  * Returns: whether inf_sealer_accept_first() could still take it: it was not seen before
@@ -507,7 +497,6 @@ inf_sealer_is_new (const InfSealer *sealer, const InfOpened *opened)
 
 /**
  * inf_sealer_accept_first:
- * @sealer: a sealer
  * @opened: a first contact
  * @sender: the key in the certificate that came with it, which the caller has verified
  *
@@ -537,7 +526,6 @@ inf_opened_clear (InfOpened *opened)
 
 /**
  * inf_sealer_windows_to_variant:
- * @sealer: a sealer
  *
  * Returns: (transfer floating): "a(ttt)": how far each correspondent has counted, to be kept over a
  *   restart so that what was sent before it can't be sent again after

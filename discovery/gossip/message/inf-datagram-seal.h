@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SEAL_OVERHEAD_BYTES 41
 #define INF_SEAL_FIRST_OVERHEAD_BYTES (INF_SEAL_OVERHEAD_BYTES + INF_SIGNATURE_SIZE_BYTES)
 
@@ -43,7 +41,6 @@ typedef struct
 /**
  * InfSealerLookupFunc:
  * @hint: the beginning of a peer's id
- * @data: as given
  *
  * Returns: (nullable): the key of the certified member that @hint names
  */
@@ -72,5 +69,3 @@ void inf_sealer_windows_from_variant (InfSealer *sealer, GVariant *value);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSealer, inf_sealer_free)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfOpened, inf_opened_clear)
-
-G_END_DECLS

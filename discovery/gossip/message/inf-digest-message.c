@@ -79,7 +79,6 @@ inf_digest_clear (InfDigest *digest)
 
 /**
  * inf_digest_count_bytes:
- * @digest: a digest
  *
  * Returns: how much of %INF_DIGEST_ROOM_BYTES it takes
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_BUCKETS_MAX_BITS 8
 #define INF_BUCKETS_MAX (1 << INF_BUCKETS_MAX_BITS)
 
@@ -72,5 +70,3 @@ GBytes *inf_digest_encode (const InfDigest *digest);
 gboolean inf_digest_decode (GBytes *bytes, InfDigest *ret_digest);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfDigest, inf_digest_clear)
-
-G_END_DECLS

@@ -32,7 +32,6 @@ write_signed_part (const InfHeartbeat *heartbeat, const InfGrid *grid, guint8 *d
  * inf_heartbeat_make:
  * @subject: who lives
  * @grid: the grid that it is a member of
- * @incarnation: its incarnation
  * @ret_heartbeat: (out): the signed heartbeat
  */
 void
@@ -52,7 +51,6 @@ inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 inca
 /**
  * inf_heartbeat_verify:
  * @heartbeat: a heartbeat, from anyone
- * @grid: the grid
  * @subject: the key of the member that it names
  *
  * Returns: whether that member signed it
@@ -70,7 +68,6 @@ inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *grid,
 
 /**
  * inf_heartbeat_encode:
- * @heartbeat: a heartbeat
  *
  * Returns: (transfer full): it as it travels, %INF_HEARTBEAT_SIZE_BYTES long
  */

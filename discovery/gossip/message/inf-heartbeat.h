@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_HEARTBEAT_SIZE_BYTES 77
 
 /**
@@ -32,5 +30,3 @@ gboolean inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *gri
 
 GBytes *inf_heartbeat_encode (const InfHeartbeat *heartbeat);
 gboolean inf_heartbeat_decode (GBytes *bytes, InfHeartbeat *ret_heartbeat);
-
-G_END_DECLS

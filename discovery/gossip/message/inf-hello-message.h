@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfHelloType:
  * @INF_HELLO_ANSWER: answers a hello; never answered itself
@@ -40,5 +38,3 @@ gboolean inf_hello_decode (GBytes *bytes, InfHello *ret_hello);
 void inf_hello_clear (InfHello *hello);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfHello, inf_hello_clear)
-
-G_END_DECLS

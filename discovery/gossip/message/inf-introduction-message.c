@@ -105,7 +105,6 @@ inf_want_decode (GBytes *bytes, InfWant *ret_want)
 
 /**
  * inf_introduction_count_bytes:
- * @introduction: an introduction
  *
  * Returns: how much of a message it takes at most
  */

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_WANT_MAX 48
 
 /**
@@ -48,5 +46,3 @@ GBytes *inf_revocations_news_encode (GBytes *revocations);
 GBytes *inf_revocations_news_decode (GBytes *bytes);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfWant, inf_want_clear)
-
-G_END_DECLS

@@ -2,7 +2,6 @@
 
 /**
  * inf_peer_state_to_text:
- * @state: a state
  *
  * Returns: (transfer none): its name for people and JSON: "alive", "suspect", "dead", "left",
  *   "away"

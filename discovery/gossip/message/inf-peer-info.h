@@ -7,8 +7,6 @@
 
 #include <glib-object.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfPeerState:
  * @INF_PEER_ALIVE: answers, or has just been heard of
@@ -171,5 +169,3 @@ InfPeerInfo *inf_peer_info_ref (InfPeerInfo *info);
 void inf_peer_info_unref (InfPeerInfo *info);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPeerInfo, inf_peer_info_unref)
-
-G_END_DECLS

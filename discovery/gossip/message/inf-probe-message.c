@@ -21,7 +21,6 @@ list_to_variant (GPtrArray *items)
 
 /**
  * inf_probe_encode:
- * @probe: a probe
  *
  * Returns: (transfer full): it as it travels; the caller keeps it below
  *   %INF_PAYLOAD_MAX_SIZE_BYTES, and its lists below their numbers, by giving it little enough news

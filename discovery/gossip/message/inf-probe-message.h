@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_PROBE_MAX_LIVENESS 16
 #define INF_PROBE_MAX_RECORDS 4
 #define INF_PROBE_MAX_REVOCATIONS_BYTES 720
@@ -58,5 +56,3 @@ gboolean inf_probe_decode (GBytes *bytes, InfProbe *ret_probe);
 void inf_probe_clear (InfProbe *probe);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfProbe, inf_probe_clear)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "discovery/gossip/message/inf-record.h"
 
-G_BEGIN_DECLS
-
 #define INF_RECORD_CONTEXT "infinity record"
 #define INF_RECORD_TEXT_MAX_BYTES 40
 
@@ -63,5 +61,3 @@ typedef enum
 
 guint64 inf_record_grid_hint (const InfGrid *grid);
 gboolean inf_record_text_is_acceptable (const char *text);
-
-G_END_DECLS

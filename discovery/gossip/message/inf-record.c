@@ -183,7 +183,6 @@ inf_record_unref (InfRecord *record)
 
 /**
  * inf_record_is_unshared:
- * @record: a record
  *
  * Returns: whether the caller's is the only reference
  */
@@ -195,7 +194,6 @@ inf_record_is_unshared (const InfRecord *record)
 
 /**
  * inf_record_get_bytes:
- * @record: a record
  *
  * Returns: (transfer none): the bytes that were signed and that travel
  */
@@ -255,7 +253,6 @@ inf_record_get_expires_unix_us (const InfRecord *record)
 
 /**
  * inf_record_has_expired:
- * @record: a record
  * @now_unix_us: the time
  *
  * Returns: whether it holds no more; nor does one from so far in the future that it would outlive
@@ -272,7 +269,6 @@ inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
 
 /**
  * inf_record_get_away_until_unix_us:
- * @record: a record
  *
  * Returns: when its subject means to be back, 0 when it did not say that it is away
  */
@@ -284,7 +280,6 @@ inf_record_get_away_until_unix_us (const InfRecord *record)
 
 /**
  * inf_record_get_coordinate:
- * @record: a record
  * @ret_coordinate: (out): where its subject is; left alone when it does not say
  *
  * Returns: whether it says so
@@ -362,7 +357,6 @@ read_addresses (GVariant *body, InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSE
 
 /**
  * inf_record_get_observed_address:
- * @record: a record
  * @ret_address: (out): how others see its subject; left alone when it does not say
  *
  * Returns: whether that is another address than its own
@@ -377,7 +371,6 @@ inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_addres
 
 /**
  * inf_record_get_addresses:
- * @record: a record
  * @ret_addresses: (out): where its subject says that it is reached, likeliest first
  *
  * Returns: how many there are
@@ -393,7 +386,6 @@ inf_record_get_addresses (const InfRecord *record,
 
 /**
  * inf_record_get_targets:
- * @record: a record
  * @ret_addresses: (out): all addresses at which its subject may be reached: its own, and where
  *   others see it
  *
@@ -410,7 +402,6 @@ inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RE
 
 /**
  * inf_record_get_neighbours:
- * @record: a record
  * @ret_neighbours: (out): whom its subject exchanges traffic with, nearest first
  *
  * Returns: how many there are
@@ -447,7 +438,6 @@ take_string (char **field, GVariant *body, guint index)
 
 /**
  * inf_record_fill_info:
- * @record: a record
  * @info: where all that it says is written, but for addresses and neighbours; the rest is left
  *   alone
  */
@@ -527,7 +517,6 @@ inf_record_verify (const InfRecord *record)
 
 /**
  * inf_record_is_newer:
- * @record: a record
  * @than: (nullable): another of the same subject
  *
  * Returns: whether @record replaces @than

@@ -8,8 +8,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_RECORD_MAX_SIZE_BYTES 720
 #define INF_RECORD_MAX_ADDRESSES 6
 #define INF_RECORD_MAX_TARGETS (INF_RECORD_MAX_ADDRESSES + 1)
@@ -113,5 +111,3 @@ gboolean inf_record_verify (const InfRecord *record);
 gboolean inf_record_is_newer (const InfRecord *record, const InfRecord *than);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRecord, inf_record_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfReplayWindow:
  * @session: the sender's newest run
@@ -20,5 +18,3 @@ typedef struct
 } InfReplayWindow;
 
 gboolean inf_replay_window_take (InfReplayWindow *window, guint64 session, guint64 counter);
-
-G_END_DECLS

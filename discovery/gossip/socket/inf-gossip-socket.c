@@ -129,7 +129,6 @@ inf_gossip_socket_get_port (const InfGossipSocket *self)
 
 /**
  * inf_gossip_socket_get_sent_bytes:
- * @self: sockets
  *
  * Returns: how many bytes of datagrams were sent so far, headers of IP and UDP not counted
  */
@@ -155,7 +154,6 @@ watch_fd (InfGossipSocket *self, int fd, GMainContext *context, GUnixFDSourceFun
 
 /**
  * inf_gossip_socket_watch:
- * @self: sockets
  * @context: (nullable): where @callback is called
  * @callback: called when something can be received
  * @data: for @callback
@@ -175,7 +173,6 @@ inf_gossip_socket_watch (InfGossipSocket *self, GMainContext *context, GUnixFDSo
 
 /**
  * inf_gossip_socket_refresh:
- * @self: sockets
  *
  * Joins the groups on interfaces that came up since.
  */
@@ -190,7 +187,6 @@ inf_gossip_socket_refresh (InfGossipSocket *self)
 
 /**
  * inf_gossip_socket_send:
- * @self: sockets
  * @address: where to
  * @datagram: what
  */
@@ -211,7 +207,6 @@ inf_gossip_socket_send (InfGossipSocket *self, const InfAddress *address, GBytes
 
 /**
  * inf_gossip_socket_multicast:
- * @self: sockets
  * @datagram: what
  *
  * Sends to the LAN's groups on every interface, from the node's port, so that answers come there.
@@ -274,7 +269,6 @@ inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer data
 
 /**
  * inf_gossip_socket_receive:
- * @self: sockets
  * @func: called for every datagram that has arrived; must not free @self
  * @data: for @func
  */

@@ -4,8 +4,6 @@
 
 #include <glib-unix.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfGossipSocket:
  *
@@ -17,7 +15,6 @@ typedef struct _InfGossipSocket InfGossipSocket;
 /**
  * InfGossipReceiveFunc:
  * @data: (array length=size_bytes): a datagram, from anyone
- * @size_bytes: its length
  * @from: where it came from
  * @user_data: as given
  */
@@ -40,5 +37,3 @@ void inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer
 void inf_gossip_socket_receive (InfGossipSocket *socket, InfGossipReceiveFunc func, gpointer data);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipSocket, inf_gossip_socket_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib-unix.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfInterfaceWatch:
  *
@@ -16,5 +14,3 @@ InfInterfaceWatch *inf_interface_watch_new (GMainContext *context, GSourceFunc c
 void inf_interface_watch_free (InfInterfaceWatch *watch);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInterfaceWatch, inf_interface_watch_free)
-
-G_END_DECLS

@@ -117,7 +117,6 @@ join (InfMulticastGroup *group, int interface)
 
 /**
  * inf_multicast_group_refresh:
- * @group: a group
  *
  * Joins it on interfaces that came up since; where it is joined, the kernel says so, which does no
  * harm.
@@ -145,7 +144,6 @@ choose_interface (const InfMulticastGroup *group, int fd, int interface)
 
 /**
  * inf_multicast_group_send:
- * @group: a group
  * @fd: a socket of the same family on the node's port, so that answers come there
  * @datagram: what
  *

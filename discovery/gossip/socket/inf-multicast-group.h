@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfMulticastGroup:
  *
@@ -19,5 +17,3 @@ void inf_multicast_group_refresh (InfMulticastGroup *group);
 gsize inf_multicast_group_send (InfMulticastGroup *group, int fd, GBytes *datagram);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMulticastGroup, inf_multicast_group_free)
-
-G_END_DECLS

@@ -182,7 +182,6 @@ find_stranger (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms
 
 /**
  * inf_source_limiter_admit:
- * @limiter: a limiter
  * @from: where a datagram says to come from
  * @now_us: the time
  *
@@ -202,7 +201,6 @@ inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gin
 
 /**
  * inf_source_limiter_praise:
- * @limiter: a limiter
  * @from: where a datagram came from that was admitted and proved to be a member's, and new
  * @now_us: the time
  */
@@ -230,7 +228,6 @@ charge (Bucket *bucket)
 
 /**
  * inf_source_limiter_blame:
- * @limiter: a limiter
  * @from: where a datagram came from that was admitted, and found to be false at some expense
  * @now_us: the time
  */

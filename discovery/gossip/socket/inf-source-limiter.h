@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSourceLimiter:
  *
@@ -23,5 +21,3 @@ void inf_source_limiter_praise (InfSourceLimiter *limiter, const InfAddress *fro
 void inf_source_limiter_blame (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSourceLimiter, inf_source_limiter_free)
-
-G_END_DECLS

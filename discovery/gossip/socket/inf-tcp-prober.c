@@ -158,7 +158,6 @@ on_time_up (gpointer data)
 
 /**
  * inf_tcp_prober_start:
- * @prober: a prober
  * @peer: whom it is about
  * @address: where its process should listen
  *

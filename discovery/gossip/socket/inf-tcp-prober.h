@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfTcpProber:
  *
@@ -19,7 +17,6 @@ typedef struct _InfTcpProber InfTcpProber;
  * @peer: whose port it was
  * @address: where
  * @tcp_probe: what came of it
- * @data: as given
  */
 typedef void (*InfTcpProberFunc) (const InfPeerId *peer, const InfAddress *address,
                                   InfSwimTcpProbe tcp_probe, gpointer data);
@@ -30,5 +27,3 @@ void inf_tcp_prober_free (InfTcpProber *prober);
 void inf_tcp_prober_start (InfTcpProber *prober, const InfPeerId *peer, const InfAddress *address);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTcpProber, inf_tcp_prober_free)
-
-G_END_DECLS

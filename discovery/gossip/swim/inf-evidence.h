@@ -7,8 +7,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfEvidence:
  *
@@ -35,5 +33,3 @@ gboolean inf_evidence_prove_accusation (InfEvidence *evidence, const InfAccusati
                                         const InfPublicKey *accuser);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfEvidence, inf_evidence_unref)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LOCAL_HEALTH_WORST 8
 
 /**
@@ -20,5 +18,3 @@ typedef struct
 void inf_local_health_worsen (InfLocalHealth *health);
 void inf_local_health_improve (InfLocalHealth *health);
 gint64 inf_local_health_stretch (const InfLocalHealth *health, gint64 interval_us);
-
-G_END_DECLS

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_OBSERVED_MAX_WITNESSES 8
 
 /**
@@ -30,5 +28,3 @@ void inf_observed_add (InfObserved *observed, guint64 witness, const InfAddress 
                        gint64 now_us);
 gboolean inf_observed_find (const InfObserved *observed, guint n_witnesses, gint64 now_us,
                             InfAddress *ret_address);
-
-G_END_DECLS

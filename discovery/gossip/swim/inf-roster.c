@@ -76,7 +76,6 @@ inf_roster_get_size (const InfRoster *roster)
 
 /**
  * inf_roster_count_live:
- * @roster: a roster
  *
  * Returns: how many are alive or suspect, this node among them
  */
@@ -94,8 +93,6 @@ inf_roster_count_in_state (const InfRoster *roster, InfPeerState state)
 
 /**
  * inf_roster_get_in_state:
- * @roster: a roster
- * @state: a state
  * @index: below inf_roster_count_in_state()
  *
  * The order means nothing. Whoever changes states or removes peers on the way goes from the last
@@ -134,7 +131,6 @@ find_in_leaf (const Leaf *leaf, guint64 hint)
 
 /**
  * inf_roster_find:
- * @roster: a roster
  * @hint: the beginning of an id
  *
  * Returns: (transfer none) (nullable): the peer
@@ -184,7 +180,6 @@ inf_roster_iter_next (InfRosterIter *iter)
 
 /**
  * inf_roster_rank_live:
- * @roster: a roster
  * @hint: the beginning of an id
  *
  * Returns: how many live peers have lesser hints: the place of @hint in the ring of the live
@@ -204,7 +199,6 @@ inf_roster_rank_live (const InfRoster *roster, guint64 hint)
 
 /**
  * inf_roster_get_live:
- * @roster: a roster
  * @index: below inf_roster_count_live()
  *
  * Returns: (transfer none): the live peer at that place in the ring of the live, which is by
@@ -260,7 +254,6 @@ toggle_hash (InfRoster *roster, const InfPeer *peer)
 
 /**
  * inf_roster_get_summary:
- * @roster: a roster
  * @revocations_version: which list of revocations this node has
  *
  * Returns: a digest that two nodes share when they know the same of every peer that is neither dead
@@ -274,7 +267,6 @@ inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)
 
 /**
  * inf_roster_get_leaf_hash:
- * @roster: a roster
  * @leaf: below %INF_ROSTER_N_LEAVES; the first byte of the hints that it is about
  *
  * Returns: a digest of what inf_roster_get_summary() covers of these peers
@@ -329,7 +321,6 @@ insert_into_leaf (Leaf *leaf, InfPeer *peer)
 
 /**
  * inf_roster_add:
- * @roster: a roster
  * @certificate: (transfer none): verified
  * @record: (transfer none): verified, of the same subject, whom the roster does not have yet
  * @state: how it is
@@ -354,7 +345,6 @@ inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfRecord *recor
 
 /**
  * inf_roster_remove:
- * @roster: a roster
  * @peer: (transfer full): a peer in it, which is freed
  */
 void
@@ -373,7 +363,6 @@ inf_roster_remove (InfRoster *roster, InfPeer *peer)
 
 /**
  * inf_roster_set_state:
- * @roster: a roster
  * @peer: a peer in it
  * @state: how it is from now on
  *
@@ -389,7 +378,6 @@ inf_roster_set_state (InfRoster *roster, InfPeer *peer, InfPeerState state)
 
 /**
  * inf_roster_set_record:
- * @roster: a roster
  * @peer: a peer in it
  * @record: (transfer none): verified, the peer's
  *
@@ -407,7 +395,6 @@ inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record)
 
 /**
  * inf_peer_get_contact:
- * @peer: a peer
  *
  * Returns: (transfer none): what this node's own traffic with it has shown; all zero where there
  *   was none
@@ -420,7 +407,6 @@ inf_peer_get_contact (const InfPeer *peer)
 
 /**
  * inf_peer_ensure_contact:
- * @peer: a peer
  *
  * Returns: (transfer none): the same, to write to
  */
@@ -481,7 +467,6 @@ read_record (InfRecord *record, const InfRoster *roster)
 
 /**
  * inf_peer_to_info:
- * @peer: a peer
  * @roster: the roster it is in, for its neighbours' ids
  *
  * Returns: (transfer full): all that is known of it

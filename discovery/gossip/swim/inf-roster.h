@@ -8,8 +8,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* By the first byte of the hint. */
 #define INF_ROSTER_N_LEAVES 256
 
@@ -110,5 +108,3 @@ InfContact *inf_peer_ensure_contact (InfPeer *peer);
 InfPeerInfo *inf_peer_to_info (const InfPeer *peer, const InfRoster *roster);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRoster, inf_roster_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_RTT_N_RECENT 4
 
 /**
@@ -28,5 +26,3 @@ void inf_rtt_add (InfRtt *rtt, guint sample_us);
 gboolean inf_rtt_is_known (const InfRtt *rtt);
 guint inf_rtt_get_least_us (const InfRtt *rtt);
 gint64 inf_rtt_get_timeout_us (const InfRtt *rtt);
-
-G_END_DECLS

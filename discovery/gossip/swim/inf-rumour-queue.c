@@ -98,7 +98,6 @@ inf_rumour_queue_get_size (const InfRumourQueue *rumours)
 
 /**
  * inf_rumour_queue_count_urgent:
- * @rumours: rumours
  *
  * Returns: how many items should not wait for what is sent anyway
  */
@@ -110,7 +109,6 @@ inf_rumour_queue_count_urgent (const InfRumourQueue *rumours)
 
 /**
  * inf_rumour_queue_count_untold:
- * @rumours: rumours
  *
  * Returns: how many of them nobody was told yet
  */
@@ -178,7 +176,6 @@ remove_same (InfRumourQueue *rumours, const InfRumour *rumour)
 
 /**
  * inf_rumour_queue_put:
- * @rumours: rumours
  * @rumour: (transfer none): news; replaces what has the same class, subject and key
  */
 void
@@ -200,7 +197,6 @@ inf_rumour_queue_put (InfRumourQueue *rumours, const InfRumour *rumour)
 
 /**
  * inf_rumour_queue_drop:
- * @rumours: rumours
  * @class: which news
  * @subject: whom nothing of this class is told about any more
  */
@@ -215,7 +211,6 @@ inf_rumour_queue_drop (InfRumourQueue *rumours, InfRumourClass class, guint64 su
 
 /**
  * inf_rumour_queue_forget:
- * @rumours: rumours
  * @subject: whom nothing is told about any more
  */
 void

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfRumourClass:
  * @INF_RUMOUR_LIVENESS: who does not answer, and who does: short and urgent
@@ -69,5 +67,3 @@ guint inf_rumour_queue_take (InfRumourQueue *rumours, guint64 recipient, guint n
                              gsize room_bytes, GPtrArray *lists[INF_RUMOUR_N_CLASSES]);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRumourQueue, inf_rumour_queue_free)
-
-G_END_DECLS

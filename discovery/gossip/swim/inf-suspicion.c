@@ -68,7 +68,6 @@ is_outdated (const InfSuspect *suspect, gint64 born_us)
 
 /**
  * inf_suspect_accuse:
- * @suspect: a suspect
  * @accusation: verified, of the same subject and incarnation
  * @born_us: when it was made
  * @n_needed: how many it takes to make a suspicion public
@@ -100,7 +99,6 @@ inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusation, gint64
 
 /**
  * inf_suspect_excuse_stall:
- * @suspect: a suspect
  * @late_us: how long this node was not run, so that it can't have heard an objection
  */
 void
@@ -115,7 +113,6 @@ inf_suspect_excuse_stall (InfSuspect *suspect, gint64 late_us)
 
 /**
  * inf_suspect_is_public:
- * @suspect: a suspect
  * @rules: what holds
  *
  * Returns: whether enough members accuse it for everybody to hear of it
@@ -146,7 +143,6 @@ get_public_us (const InfSuspect *suspect, guint n_needed)
 
 /**
  * inf_suspect_get_deadline_us:
- * @suspect: a suspect
  * @rules: what holds, its times stretched by this node's health
  *
  * Returns: when it is dead unless it objects; %G_MAXINT64 for never

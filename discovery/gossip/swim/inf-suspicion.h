@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_SUSPICION_MAX_ACCUSERS 4
 
 /**
@@ -52,5 +50,3 @@ gboolean inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusatio
 void inf_suspect_excuse_stall (InfSuspect *suspect, gint64 late_us);
 gboolean inf_suspect_is_public (const InfSuspect *suspect, const InfSuspicionRules *rules);
 gint64 inf_suspect_get_deadline_us (const InfSuspect *suspect, const InfSuspicionRules *rules);
-
-G_END_DECLS

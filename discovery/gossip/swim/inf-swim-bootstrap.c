@@ -175,7 +175,6 @@ inf_swim_greet_at (InfSwim *swim, guint64 hint, const InfAddress *address, gbool
 
 /**
  * inf_swim_check_hello:
- * @swim: a core
  * @payload: a first contact, from anyone who has the grid's key
  * @now_us: the time
  *
@@ -247,7 +246,6 @@ note_address (InfPeer *peer, const InfAddress *from)
 
 /**
  * inf_swim_receive_hello:
- * @swim: a core
  * @payload: a first contact that inf_swim_check_hello() found to be a member's, and whose signature
  *   and number were checked
  * @from: where it came from
@@ -285,7 +283,6 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
 
 /**
  * inf_swim_network_changed:
- * @swim: a core
  * @now_us: the time
  *
  * Tells that this node's addresses are others, or that its network was gone: whoever could not be

@@ -122,7 +122,6 @@ inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
 
 /**
  * inf_swim_resumed:
- * @swim: a core
  * @gap_us: for how long nothing of this process ran
  * @now_us: the time
  *
@@ -153,7 +152,6 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
 
 /**
  * inf_swim_set_away:
- * @swim: a core
  * @until_unix_us: when this node means to be back, by the calendar; 0 when it is
  * @now_us: the time
  *

@@ -133,7 +133,6 @@ inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
 
 /**
  * inf_swim_revocations_changed:
- * @swim: a core
  * @now_us: the time
  *
  * Call it after the membership's revocations were changed from outside: peers that were removed are

@@ -7,7 +7,6 @@
 
 /**
  * inf_swim_send_message:
- * @swim: a core
  * @to: a member; one that is not known gets nothing
  * @message: what to send
  */
@@ -48,7 +47,6 @@ inf_swim_pass_on (InfSwim *swim, const InfPeer *sender, GBytes *payload)
 
 /**
  * inf_swim_receive_multicast:
- * @swim: a core
  * @sender_hint: who called out; proved, but perhaps long ago: no sign of life
  * @payload: what inf_swim_is_message()
  */

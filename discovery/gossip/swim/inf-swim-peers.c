@@ -120,7 +120,6 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
 
 /**
  * inf_swim_add_known:
- * @swim: a core
  * @certificate: (transfer none): verified
  * @record: (transfer none): verified, of the same subject
  * @address: (nullable): where datagrams of its own came from

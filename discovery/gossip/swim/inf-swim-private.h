@@ -10,8 +10,6 @@
 #include "discovery/gossip/swim/inf-swim.h"
 #include "discovery/gossip/swim/inf-want-list.h"
 
-G_BEGIN_DECLS
-
 #define INF_SWIM_SECOND_US G_GINT64_CONSTANT (1000000)
 
 /* How a record is passed on. */
@@ -283,5 +281,3 @@ void inf_swim_retry_seeds (InfSwim *swim, gint64 now_us);
 void inf_swim_tick_seeds (InfSwim *swim, gint64 now_us);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfIntroducer, inf_introducer_finish)
-
-G_END_DECLS

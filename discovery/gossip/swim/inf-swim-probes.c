@@ -548,7 +548,6 @@ inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
 
 /**
  * inf_swim_tcp_probed:
- * @swim: a core
  * @peer: whose door it was, as in the action %INF_SWIM_TCP_PROBE
  * @tcp_probe: what came of it
  * @now_us: the time

@@ -108,7 +108,6 @@ add_seed (InfSwim *swim, const InfAddress *address, guint64 hint, gint64 delay_u
 
 /**
  * inf_swim_add_seed:
- * @swim: a core
  * @address: where a member may be found; tried until one answers, then no more while it is alive
  * @now_us: the time
  */
@@ -120,7 +119,6 @@ inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us)
 
 /**
  * inf_swim_add_late_seed:
- * @swim: a core
  * @address: as for inf_swim_add_seed()
  * @delay_us: how long others are tried before; when they answer, it is not urgent any more
  * @now_us: the time
@@ -155,7 +153,6 @@ check_remembered (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes
 
 /**
  * inf_swim_remember:
- * @swim: a core
  * @certificate: a member's, from this node's disk
  * @record: likewise
  * @address: (nullable): where it was reached last

@@ -133,7 +133,6 @@ inf_swim_publish_to_many (InfSwim *swim, gint64 now_us)
 
 /**
  * inf_swim_set_calendar:
- * @swim: a core
  * @now_unix_us: the calendar's time, which a suspension or its owner may have moved
  * @now_us: the time
  */
@@ -267,7 +266,6 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
 
 /**
  * inf_swim_set_capacity:
- * @swim: a core
  * @capacity: what this node can do now; only the fields from @cores to @offers count
  * @now_us: the time
  *
@@ -288,7 +286,6 @@ inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us
 
 /**
  * inf_swim_set_supernode:
- * @swim: a core
  * @supernode: whether this node keeps a registry for others
  * @now_us: the time
  */
@@ -304,7 +301,6 @@ inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us)
 
 /**
  * inf_swim_set_addresses:
- * @swim: a core
  * @addresses: (array length=n_addresses): where this node is reached, likeliest first
  * @n_addresses: only the first %INF_RECORD_MAX_ADDRESSES count
  * @now_us: the time
@@ -330,7 +326,6 @@ inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addr
 
 /**
  * inf_swim_leave:
- * @swim: a core
  * @now_us: the time
  *
  * Says goodbye. Nothing but the actions that this leaves to be taken comes from @swim any more.

@@ -67,8 +67,6 @@ inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint)
 
 /**
  * inf_swim_get_incarnation_of:
- * @swim: a core
- * @peer: a peer
  *
  * Returns: its highest known incarnation, by its record or a heartbeat
  */

@@ -152,7 +152,6 @@ inf_swim_share_evidence (InfSwim *swim, InfEvidence *evidence)
 
 /**
  * inf_swim_get_roster:
- * @swim: a core
  *
  * Returns: (transfer none): everybody it knows, itself among them
  */
@@ -170,7 +169,6 @@ inf_swim_get_incarnation (const InfSwim *swim)
 
 /**
  * inf_swim_get_summary:
- * @swim: a core
  *
  * Returns: a digest that two cores share when they know the same
  */
@@ -183,7 +181,6 @@ inf_swim_get_summary (const InfSwim *swim)
 
 /**
  * inf_swim_find_key:
- * @swim: a core
  * @hint: the beginning of a peer's id
  *
  * Returns: (transfer none) (nullable): the key of the certified member that @hint names
@@ -333,7 +330,6 @@ inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **r
 
 /**
  * inf_swim_next_action:
- * @swim: a core
  *
  * Returns: (transfer full) (nullable): what to do next; take all of them after every call that has
  *   the time as a parameter
@@ -346,7 +342,6 @@ inf_swim_next_action (InfSwim *swim)
 
 /**
  * inf_swim_get_deadline_us:
- * @swim: a core
  *
  * Returns: when inf_swim_tick() is to be called at the latest; %G_MAXINT64 for never
  */
@@ -395,7 +390,6 @@ keep_house (InfSwim *swim, gint64 now_us)
 
 /**
  * inf_swim_tick:
- * @swim: a core
  * @now_us: the time; everything that was received before must have been passed in
  *
  * Does what is due.
@@ -514,7 +508,6 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
 
 /**
  * inf_swim_receive:
- * @swim: a core
  * @sender_hint: who sent it; proved
  * @payload: what was sent; from a member, but not to be trusted
  * @from: where it came from

@@ -8,8 +8,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfSwimActionType:
  * @INF_SWIM_SEND: send @payload, sealed for @recipient, to @address
@@ -143,5 +141,3 @@ InfSwimAction *inf_swim_next_action (InfSwim *swim);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSwimAction, inf_swim_action_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSwim, inf_swim_free)
-
-G_END_DECLS

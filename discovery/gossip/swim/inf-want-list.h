@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfWantList:
  *
@@ -25,5 +23,3 @@ gboolean inf_want_list_take (InfWantList *wants, gint64 now_us, guint max_items,
                              guint64 *ret_source, GArray *items);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWantList, inf_want_list_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LINK_FRAME_HEADER_BYTES 9
 #define INF_LINK_FRAME_MAX_BODY_BYTES 65536
 
@@ -51,7 +49,6 @@ typedef struct
  * InfLinkFrameFunc:
  * @header: the frame's
  * @body: (array length=size_bytes): all of the body; of DATA and ERROR_DATA the next piece of it
- * @size_bytes: its length
  * @error: why the sender breaks the protocol
  *
  * Returns: whether to go on
@@ -70,5 +67,3 @@ void inf_link_frame_write_header (const InfLinkFrameHeader *header,
                                   guint8 ret_bytes[INF_LINK_FRAME_HEADER_BYTES]);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkFrameParser, inf_link_frame_parser_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LINK_NAME_MAX_BYTES 64
 #define INF_LINK_CHANNEL_HEADER_MAX_BYTES 32768
 #define INF_LINK_ERROR_MAX_BYTES 4096
@@ -40,5 +38,3 @@ GBytes *inf_link_error_encode (const GError *error);
 GError *inf_link_error_decode (GBytes *bytes);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLinkOpen, inf_link_open_clear)
-
-G_END_DECLS

@@ -46,7 +46,6 @@ static gboolean on_frame (const InfLinkFrameHeader *header, const guint8 *body, 
 
 /**
  * inf_link_mux_get_output:
- * @mux: a mux
  *
  * Returns: (transfer none): what is to be sent before any further data; the driver removes from its
  *   start what it has sent. Data itself never passes through it.
@@ -65,7 +64,6 @@ inf_link_mux_count (InfLinkMux *mux, InfLinkStreamKind kind, gboolean is_own)
 
 /**
  * inf_link_mux_foreach:
- * @mux: a mux
  * @func: gets each #InfLinkStream; must not open or end any
  * @user_data: for @func
  */
@@ -177,7 +175,6 @@ remove_stream (InfLinkMux *mux, InfLinkStream *stream)
 
 /**
  * inf_link_mux_open:
- * @mux: a mux
  * @open: what to open; data may be sent at once
  *
  * Returns: (transfer none) (nullable): the stream; NULL when this side has as many open as the
@@ -207,7 +204,6 @@ inf_link_mux_accept (InfLinkMux *mux, InfLinkStream *stream)
 
 /**
  * inf_link_mux_refuse:
- * @mux: a mux
  * @stream: a stream, most often one that the other side opened; closed with this
  * @error: what the other side is told
  */
@@ -222,7 +218,6 @@ inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error
 
 /**
  * inf_link_mux_write_data_header:
- * @mux: a mux
  * @stream: a stream that has neither ended nor closed
  * @is_error: whether standard error follows
  * @size_bytes: at most the stream's credit and %INF_LINK_FRAME_MAX_BODY_BYTES; taken from the
@@ -262,7 +257,6 @@ inf_link_mux_exit (InfLinkMux *mux, InfLinkStream *stream, int exit_status)
 
 /**
  * inf_link_mux_close:
- * @mux: a mux
  * @stream: a stream: nothing more is sent or taken; freed once the other side has closed too, so
  *   not to be used any more
  */
@@ -284,7 +278,6 @@ grant (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes)
 
 /**
  * inf_link_mux_consumed:
- * @mux: a mux
  * @stream: where bytes had arrived
  * @size_bytes: how many of them are no longer held here
  *
@@ -302,8 +295,6 @@ inf_link_mux_consumed (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes)
 
 /**
  * inf_link_mux_widen:
- * @mux: a mux
- * @stream: a stream
  * @window_bytes: at least its window so far
  */
 void

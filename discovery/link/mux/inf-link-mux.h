@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* What the other side may send on a new stream before it is given more. */
 #define INF_LINK_INITIAL_CREDIT_BYTES 65536
 #define INF_LINK_MAX_CALLS 256
@@ -95,5 +93,3 @@ void inf_link_mux_widen (InfLinkMux *mux, InfLinkStream *stream, gsize window_by
 void inf_link_mux_ping (InfLinkMux *mux);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkMux, inf_link_mux_free)
-
-G_END_DECLS

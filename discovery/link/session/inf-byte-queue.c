@@ -47,7 +47,6 @@ inf_byte_queue_add (InfByteQueue *queue, const guint8 *data, gsize size_bytes)
 
 /**
  * inf_byte_queue_drop:
- * @queue: a queue
  * @size_bytes: how many bytes leave at its start, at most all; the memory of an emptied queue is
  *   given back, since most channels never stall again
  */

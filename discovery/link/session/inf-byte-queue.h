@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfByteQueue:
  *
@@ -23,5 +21,3 @@ const guint8 *inf_byte_queue_peek (const InfByteQueue *queue);
 void inf_byte_queue_add (InfByteQueue *queue, const guint8 *data, gsize size_bytes);
 void inf_byte_queue_drop (InfByteQueue *queue, gsize size_bytes);
 void inf_byte_queue_clear (InfByteQueue *queue);
-
-G_END_DECLS

@@ -219,7 +219,6 @@ abandon_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_abandon:
- * @session: the session
  * @exchange: a calling end whose reply is of no interest any more; it finishes soon
  */
 void
@@ -295,7 +294,6 @@ answer_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_answer:
- * @session: the session
  * @exchange: a called end, not answered before; may have been abandoned
  * @reply: (nullable): the answer
  * @error: (nullable): or why there is none

@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define INF_LINK_CALL_MAX_BYTES (4 * 1024 * 1024)
 
 /**
@@ -69,5 +67,3 @@ InfLinkExchange *inf_link_exchange_ref (InfLinkExchange *exchange);
 void inf_link_exchange_unref (InfLinkExchange *exchange);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkExchange, inf_link_exchange_unref)
-
-G_END_DECLS

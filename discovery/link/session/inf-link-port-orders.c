@@ -108,7 +108,6 @@ attach_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_attach_port:
- * @session: the session
  * @port: an opening end without descriptors that the other side has taken
  * @splice: (transfer full): the descriptors
  */
@@ -143,7 +142,6 @@ accept_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_accept_port:
- * @session: the session
  * @port: a serving end that has just come in, with its functions set
  * @splice: (transfer full): the descriptors
  */
@@ -221,7 +219,6 @@ close_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_close_port:
- * @session: the session
  * @port: a port; aborted, unless it has ended already
  */
 void

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLinkPort InfLinkPort;
 
 /**
@@ -72,5 +70,3 @@ guint64 inf_link_port_get_sent_bytes (InfLinkPort *port);
 guint64 inf_link_port_get_received_bytes (InfLinkPort *port);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkPort, inf_link_port_unref)
-
-G_END_DECLS

@@ -165,7 +165,6 @@ inf_splice_reset (const InfSplice *splice)
 
 /**
  * inf_link_pump_read:
- * @pump: a pump
  * @is_error: whether of standard error, on a serving pump
  * @data: (out): where to
  * @size_bytes: how many at most, not 0
@@ -243,7 +242,6 @@ wait_for_room (InfLinkPump *pump, InfLinkDescriptor *to)
  * @pump: a pump, attached or not yet
  * @is_error: whether to standard error, on an opening pump; dropped on a serving one
  * @data: (array length=size_bytes): what arrived
- * @size_bytes: its length
  * @ret_consumed_bytes: (out): how many bytes, of these or earlier, are no longer held
  *
  * Returns: FALSE when the socket is broken and the channel with it
@@ -328,7 +326,6 @@ inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
 
 /**
  * inf_link_pump_stop_input:
- * @pump: a pump
  * @is_error: which input
  *
  * Nothing more is read of it. Who writes on gets EPIPE, and does not wait for room that never

@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLinkPump InfLinkPump;
 
 /**
@@ -69,5 +67,3 @@ gboolean inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_c
 void inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error);
 void inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error);
 gboolean inf_link_pump_has_pending (const InfLinkPump *pump);
-
-G_END_DECLS

@@ -5,8 +5,6 @@
 #include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 
-G_BEGIN_DECLS
-
 /* Two SSH packets, one frame, and no more than the kernel passes through TCP in one piece. */
 #define INF_LINK_CHUNK_BYTES 65000
 #define INF_LINK_HANDSHAKE_MS 10000
@@ -154,5 +152,3 @@ void inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GEr
 void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, guint32 events);
 gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize room);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);
-
-G_END_DECLS

@@ -208,7 +208,6 @@ wake (InfLinkSession *session)
 
 /**
  * inf_link_session_run:
- * @session: a session
  * @func: what to do in its thread
  * @data: for @func
  */

@@ -8,8 +8,6 @@
 #include <gio/gio.h>
 #include <netinet/in.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfLinkSession InfLinkSession;
 
 /**
@@ -86,5 +84,3 @@ void inf_link_session_exit_port (InfLinkSession *session, InfLinkPort *port, int
 void inf_link_session_close_port (InfLinkSession *session, InfLinkPort *port);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkSession, inf_link_session_unref)
-
-G_END_DECLS

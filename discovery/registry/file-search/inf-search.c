@@ -104,7 +104,6 @@ inf_search_add_peer (InfSearch *search, const InfPeerId *id, gboolean is_superno
 
 /**
  * inf_search_add_found:
- * @search: a search
  * @found: (element-type InfResource): what somebody knows; what was not asked for is passed over
  * @has_more: whether they know more than that
  */
@@ -128,7 +127,6 @@ inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more)
 
 /**
  * inf_search_take_answer:
- * @search: a search
  * @from: who answers; whoever was not asked is not heard
  * @found: (element-type InfResource): what they know
  * @has_more: whether they know more than that
@@ -187,7 +185,6 @@ is_waiting (const InfSearch *search)
 
 /**
  * inf_search_go_on:
- * @search: a search
  * @now_us: the time
  * @to: (element-type InfPeerId): where to add whom to ask now
  * @ret_is_multicast: (out): whether to call out to all supernodes too
@@ -241,7 +238,6 @@ inf_search_get_deadline_us (const InfSearch *search)
 
 /**
  * inf_search_get_found:
- * @search: a search
  * @ret_has_more: (out): whether there is more than that
  *
  * Returns: (transfer container) (element-type InfResource): what was found, while there is @search

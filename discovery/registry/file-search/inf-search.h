@@ -2,8 +2,6 @@
 
 #include "discovery/registry/inf-resource.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfSearch:
  *
@@ -30,5 +28,3 @@ gint64 inf_search_get_deadline_us (const InfSearch *search);
 GPtrArray *inf_search_get_found (const InfSearch *search, gboolean *ret_has_more);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSearch, inf_search_free)
-
-G_END_DECLS

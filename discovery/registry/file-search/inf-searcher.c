@@ -197,7 +197,6 @@ add_peers (InfSearcher *self, InfSearch *search, gboolean are_supernodes, guint 
 
 /**
  * inf_searcher_begin:
- * @searcher: a searcher
  * @terms: as in inf_registry_search_async()
  * @task: returns what inf_registry_search_finish() gives
  */
@@ -259,7 +258,6 @@ inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *regi
 
 /**
  * inf_searcher_stop:
- * @searcher: a searcher
  *
  * Answers nobody any more; its searches fail.
  */

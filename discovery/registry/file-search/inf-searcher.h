@@ -3,8 +3,6 @@
 #include "discovery/registry/inf-registrar.h"
 #include "discovery/registry/inf-registry.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfSearcher:
  *
@@ -19,5 +17,3 @@ void inf_searcher_stop (InfSearcher *searcher);
 void inf_searcher_free (InfSearcher *searcher);
 
 void inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task);
-
-G_END_DECLS

@@ -105,7 +105,6 @@ on_timer (gpointer user_data)
 
 /**
  * inf_host_lease_arm_timer:
- * @lease: a lease
  *
  * Sees to it that whatever ends the lease by itself is looked at in time.
  */
@@ -158,7 +157,6 @@ inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 
 /**
  * inf_host_lease_pay:
- * @lease: a lease
  * @call: (transfer full): answered with what is paid now
  * @voucher: what the client sent
  */
@@ -263,7 +261,6 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_close:
- * @lease: a lease
  * @call: (transfer full): answered when the amount is booked as earned
  * @settlement: what the client sent
  */

@@ -105,7 +105,6 @@ inf_meter_host_free (InfMeterHost *meter)
 
 /**
  * inf_meter_host_expect:
- * @meter: a meter
  * @now_us: monotonic time; that of the first call counts
  * @files_bytes: how much the client brings, as far as it has said
  *
@@ -126,7 +125,6 @@ inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 
 /**
  * inf_meter_host_moved:
- * @meter: a meter
  * @now_us: monotonic time: the job has come closer to its start
  */
 void
@@ -137,7 +135,6 @@ inf_meter_host_moved (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_launched:
- * @meter: a meter
  * @now_us: monotonic time: the first process of the job has started
  *
  * A client that launches must have paid within %INF_PAY_FIRST_US.
@@ -153,7 +150,6 @@ inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_pay:
- * @meter: a meter
  * @voucher: a voucher, verified by inf_voucher_verify()
  * @now_us: monotonic time
  * @error: #INF_ERROR_EXPIRED: the job is over; #INF_ERROR_INVALID: it takes back what was promised
@@ -197,7 +193,6 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
 
 /**
  * inf_meter_host_get_deadline_us:
- * @meter: a meter
  *
  * Returns: the monotonic time at which the job stops unless a voucher comes, or its program begins;
  *   G_MAXINT64: nothing is waited for
@@ -263,7 +258,6 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_get_bill:
- * @meter: a meter
  * @ret_bill: (out): what to sign and send: the same at every call
  *
  * Returns: whether the meter is finished; @ret_bill is left alone when it is not
@@ -321,7 +315,6 @@ inf_meter_host_is_started (const InfMeterHost *meter)
 
 /**
  * inf_meter_host_get_paid_for_us:
- * @meter: a meter
  * @now_us: monotonic time
  *
  * Returns: how much longer the vouchers last, without the grace; 0: used up, or none came
@@ -336,7 +329,6 @@ inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_get_served_ms:
- * @meter: a meter
  * @now_us: monotonic time
  *
  * Returns: the running time that would be billed now: at most what vouchers cover

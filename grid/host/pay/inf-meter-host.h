@@ -5,8 +5,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfMeterHost InfMeterHost;
 
 /**
@@ -46,5 +44,3 @@ guint64 inf_meter_host_get_earned_ucredits (const InfMeterHost *meter, gint64 no
 guint64 inf_meter_host_get_prepaid_ucredits (const InfMeterHost *meter);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMeterHost, inf_meter_host_free)
-
-G_END_DECLS

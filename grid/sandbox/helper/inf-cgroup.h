@@ -2,8 +2,6 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-G_BEGIN_DECLS
-
 /* Of every group's name, so that one left behind is known as ours. */
 #define INF_CGROUP_PREFIX "infinity-sandbox-"
 
@@ -18,5 +16,3 @@ char *inf_cgroup_describe (InfCgroup *cgroup);
 void inf_cgroup_remove (InfCgroup *cgroup);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCgroup, inf_cgroup_remove)
-
-G_END_DECLS

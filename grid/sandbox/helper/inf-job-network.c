@@ -237,7 +237,6 @@ address_of (guint index, guint port)
 
 /**
  * inf_job_network_refuse:
- * @network: the network
  * @syn: what a process asked for; its connect() fails with ECONNREFUSED
  */
 void
@@ -254,7 +253,6 @@ inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
 
 /**
  * inf_job_network_connect:
- * @network: the network
  * @src_index: the participant whose address the connection comes from
  * @src_port: the port there
  * @dst_port: a port of this participant: where a process listens, or where one waits for the answer

@@ -4,8 +4,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 /**
  * InfJobNetwork:
  * @own_index: this participant
@@ -27,5 +25,3 @@ void inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn);
 int inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port,
                              guint dst_port, GError **error);
 gboolean inf_job_network_connected (int fd, GError **error);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include <gio/gio.h>
 
-G_BEGIN_DECLS
-
 typedef struct _InfNetlink InfNetlink;
 
 InfNetlink *inf_netlink_open (GError **error);
@@ -19,5 +17,3 @@ gboolean inf_netlink_add_route (InfNetlink *netlink, const char *name, guint32 n
 gboolean inf_netlink_add_unreachable (InfNetlink *netlink, guint8 protocol, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetlink, inf_netlink_close)
-
-G_END_DECLS

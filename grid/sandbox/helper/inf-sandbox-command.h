@@ -4,10 +4,6 @@
 
 #include <sys/types.h>
 
-G_BEGIN_DECLS
-
 pid_t inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const int fds[3],
                                  GError **error);
 pid_t inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **error);
-
-G_END_DECLS

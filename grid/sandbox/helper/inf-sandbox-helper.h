@@ -2,8 +2,6 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfHelperSetup:
  * @config: the sandbox
@@ -20,5 +18,3 @@ typedef struct
 } InfHelperSetup;
 
 int inf_sandbox_helper_run (const InfHelperSetup *setup);
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-G_BEGIN_DECLS
-
 #define INF_STAGING_DIR "/tmp"
 #define INF_STAGING_SECCOMP INF_STAGING_DIR "/seccomp"
 #define INF_STAGING_JOB INF_STAGING_DIR "/job"
@@ -12,5 +10,3 @@ G_BEGIN_DECLS
 
 guint64 inf_staging_count_scratch_bytes (void);
 gboolean inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error);
-
-G_END_DECLS

@@ -53,7 +53,6 @@ give_up_place (gpointer data)
 
 /**
  * inf_host_offers_new:
- * @context: what it works with
  * @changed: called when a host has made another offer
  * @user_data: for @changed
  *
@@ -84,7 +83,6 @@ inf_host_offers_free (InfHostOffers *offers)
 
 /**
  * inf_host_offers_get_share:
- * @offers: the offers
  * @host: a peer
  * @ret_share: (out): as in #InfSlotOffer
  *
@@ -109,7 +107,6 @@ inf_host_offers_is_empty (InfHostOffers *offers)
 
 /**
  * inf_host_offers_draw_ticket:
- * @offers: the offers
  *
  * Returns: the time of day, or more where hosts have told of a later ticket: a slow clock must not
  *   put this node first again and again
@@ -166,7 +163,6 @@ send_wish (gpointer data)
 
 /**
  * inf_host_offers_wish:
- * @offers: the offers
  * @host: a peer
  * @ticket: of the job that waits for it
  * @slots: for how many; 0: no job does

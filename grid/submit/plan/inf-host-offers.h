@@ -2,8 +2,6 @@
 
 #include "grid/inf-job-context.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfHostOffers InfHostOffers;
 
 InfHostOffers *inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data),
@@ -16,5 +14,3 @@ gboolean inf_host_offers_is_empty (InfHostOffers *offers);
 guint64 inf_host_offers_draw_ticket (InfHostOffers *offers);
 void inf_host_offers_wish (InfHostOffers *offers, const InfPeerId *host, guint64 ticket,
                            guint slots);
-
-G_END_DECLS

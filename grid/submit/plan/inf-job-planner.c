@@ -79,7 +79,6 @@ inf_job_planner_clear (InfJobPlanner *planner)
 
 /**
  * inf_job_planner_make_request:
- * @planner: a planner
  * @spec: what is to run
  *
  * Returns: what a plan has to satisfy; it borrows from both

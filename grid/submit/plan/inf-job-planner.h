@@ -4,8 +4,6 @@
 #include "grid/lease/inf-lease-request.h"
 #include "grid/submit/plan/inf-plan.h"
 
-G_BEGIN_DECLS
-
 /**
  * InfJobPlanner:
  * @candidates: (array length=n_candidates): every peer, this node among them
@@ -37,5 +35,3 @@ InfEndpoint *inf_job_planner_endpoint (const InfJobContext *context, const InfPe
                                        InfPublicKey *ret_key);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfJobPlanner, inf_job_planner_clear)
-
-G_END_DECLS

@@ -6,8 +6,6 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /* A job that the balance carries for less than this is not begun. */
 #define INF_PLAN_MIN_FUNDED_US ((gint64)10 * G_USEC_PER_SEC)
 
@@ -101,7 +99,6 @@ typedef struct
 /**
  * InfPlanHost:
  * @id: the peer
- * @name: its name
  * @slots: ranks it is to take
  * @price_ucredits: per node·second, 0 for the submitter's own machine
  * @escrow_ucredits: what to set aside for it: the price of the plan's funded time
@@ -118,7 +115,6 @@ typedef struct
 /**
  * InfPlanRejection:
  * @id: the peer
- * @name: its name
  * @reason: why it can't be used, a clause such as "1 of 4 slots free, 2 asked"
  * @cause: the same for programs, `a{sv}`: docs/causes.md
  */
@@ -168,5 +164,3 @@ gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate
 gboolean inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlan, inf_plan_unref)
-
-G_END_DECLS

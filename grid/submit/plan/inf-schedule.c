@@ -134,7 +134,6 @@ book (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 ti
  * inf_schedule_add_lease:
  * @schedule: a schedule without jobs
  * @host: where one of this submitter's jobs holds a lease, or has asked for one
- * @slots: its slots
  * @memory_bytes: its memory; 0: the slots' share
  * @left_us: how much longer it is expected to last; one that is overdue may end any moment
  */
@@ -378,7 +377,6 @@ find_precedent (InfSchedule *self, const InfScheduleJob *job)
 
 /**
  * inf_schedule_place:
- * @schedule: a schedule
  * @job: the next in the queue; outlives the schedule
  *
  * A job that even an idle grid could not run holds up no other.

@@ -2,8 +2,6 @@
 
 #include "grid/submit/plan/inf-plan.h"
 
-G_BEGIN_DECLS
-
 typedef struct _InfSchedule InfSchedule;
 
 /**
@@ -38,5 +36,3 @@ const InfScheduleJob *inf_schedule_get_waiter (InfSchedule *schedule, const InfP
                                                guint *ret_slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSchedule, inf_schedule_free)
-
-G_END_DECLS

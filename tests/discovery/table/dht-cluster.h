@@ -2,8 +2,6 @@
 
 #include "dht-history.h"
 
-G_BEGIN_DECLS
-
 /**
  * DhtFaults:
  * @crashes: nodes are killed and come back from their disks
@@ -45,5 +43,3 @@ typedef struct
 } DhtRun;
 
 void dht_cluster_run (guint64 seed, gint64 length_us, const DhtFaults *faults, DhtRun *ret);
-
-G_END_DECLS

@@ -4,11 +4,8 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 /**
  * DhtEvent:
- * @key: the key
  * @action: what a client wanted
  * @item: of a put: the number of its item, which no other has
  * @seen: the item that the key has, by the answer; 0: none
@@ -56,5 +53,3 @@ void dht_history_add_deletion (DhtHistory *history, const char *key, guint64 ver
 char *dht_history_find_violation (DhtHistory *history);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (DhtHistory, dht_history_free)
-
-G_END_DECLS

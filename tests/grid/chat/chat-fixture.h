@@ -3,8 +3,6 @@
 #include "discovery/identity/inf-membership.h"
 #include "grid/chat/inf-chat-message.h"
 
-G_BEGIN_DECLS
-
 #define CHAT_N_MEMBERS 4
 #define CHAT_NOW_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
@@ -31,5 +29,3 @@ InfChatMessage *chat_message (ChatGrid *grid, guint author, InfChatVerb verb, in
 InfChatEntry *chat_entry (ChatGrid *grid, guint author, guint64 number, const char *text);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (ChatGrid, chat_grid_free)
-
-G_END_DECLS

@@ -2,8 +2,6 @@
 
 #include "grid/job/inf-job.h"
 
-G_BEGIN_DECLS
-
 /* A job on hosts called oak, ash and elm, a clock, and the last actions as text:
  * "stop-meter oak ash, stop-program" for example. */
 typedef struct
@@ -41,5 +39,3 @@ void job_fixture_restart (JobFixture *fixture);
   g_assert_cmpstr (inf_job_get_reason ((fixture)->job), ==, wanted)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (JobFixture, job_fixture_clear)
-
-G_END_DECLS

@@ -6,15 +6,12 @@
 
 #include <glib.h>
 
-G_BEGIN_DECLS
-
 #define N_PEERS 4
 
 /**
  * Peer:
  * @keypair: its identity
  * @path: its ledger's file
- * @ledger: its ledger
  */
 typedef struct
 {
@@ -78,5 +75,3 @@ void world_deliver (World *world);
 void world_kill (World *world, guint peer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (World, world_free)
-
-G_END_DECLS
