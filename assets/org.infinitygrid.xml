@@ -100,7 +100,7 @@
       offers as       programs installed for jobs         supernode b     keeps a registry of what others share
       rtt-us x        round trip from here, -1 unknown    loss-permille i probes from here that got no answer, of a
                                                           thousand; -1 unknown
-      heard-ms x      since last heard here, -1 never     neighbours a(sxi)  whom it exchanges probes with: peer id, its
+      heard-ms x      since last heard here, -1 never     neighbors a(sxi)  whom it exchanges probes with: peer id, its
                                                           round trip in us, its loss in permille (-1 unknown)
       coordinate ad   where it is in the network (Vivaldi): x, y, height in us and relative error; empty unknown
   -->

@@ -76,7 +76,7 @@ def measure_round(sides, number, times):
             times[side, work].append(sides.seconds(side, work, f"{side}-{number}"))
 
     copy = f"{sides.dirs['ash']}/input"
-    # Once for nothing: a disk with a cache of its own would favour whoever reads second.
+    # Once for nothing: a disk with a cache of its own would favor whoever reads second.
     for work in "uncache", "read", "uncache":
         sides.on("ash", work, copy)
     times["disk", "cold"].append(sides.on("ash", "read", copy))

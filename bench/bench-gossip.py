@@ -33,7 +33,7 @@ JOIN_TIMEOUT_S = 150
 KILL_TIMEOUT_S = 60
 REJOIN_TIMEOUT_S = 30
 SETTLE_S = 10
-# Probes go to one peer a second: so long a newcomer's record still gains neighbours.
+# Probes go to one peer a second: so long a newcomer's record still gains neighbors.
 NEWCOMER_S_PER_NODE, NEWCOMER_S = 1, 30
 WINDOW_S = 30
 # tests/sim/gossip --table by itself runs most lines ten to a hundred times.

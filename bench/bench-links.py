@@ -96,8 +96,8 @@ def link_tunnel(build_dir, target_port):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with running(program, "serve", str(target_port), **pipes) as server:
         peer, port = first_line(server)
-        with running(program, "dial", peer, port, **pipes) as dialler:
-            yield int(first_line(dialler)[0])
+        with running(program, "dial", peer, port, **pipes) as dialer:
+            yield int(first_line(dialer)[0])
 
 
 def probe(build_dir, kind, port, amount):

@@ -83,7 +83,7 @@ class Cluster:
 
     def _introduce_cards(self):
         """Tells each host the hardware addresses of the others. The kernel has one table for what it learns of
-        all hosts' neighbours, with a thousand places: a hundred hosts that all talk to each other would
+        all hosts' neighbors, with a thousand places: a hundred hosts that all talk to each other would
         lose most of what they send there. What it was told doesn't count."""
         cards = [(address, "02:00:0a:63:" + ":".join(f"{int(part):02x}" for part in address.split(".")[2:]))
                  for address in self.lab.addresses.values()]

@@ -67,7 +67,7 @@ typedef struct
 {
   InfLinks *links;
   InfEndpoint *endpoint;
-} Dialler;
+} Dialer;
 
 static void
 on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -83,12 +83,12 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 on_connection (GSocket *socket, GIOCondition condition, gpointer user_data)
 {
-  Dialler *dialler = user_data;
+  Dialer *dialer = user_data;
   int fd = accept4 (g_socket_get_fd (socket), NULL, NULL, SOCK_CLOEXEC);
   InfSplice splice = { fd, fd, -1 };
 
   set_no_delay (fd);
-  inf_links_open_channel_async (dialler->links, dialler->endpoint, SERVICE, NULL, &splice, NULL,
+  inf_links_open_channel_async (dialer->links, dialer->endpoint, SERVICE, NULL, &splice, NULL,
                                 on_opened, NULL);
   return G_SOURCE_CONTINUE;
 }
@@ -98,22 +98,22 @@ dial (InfLinks *links, const char *id_text, const char *port)
 {
   g_autofree char *address = g_strdup_printf ("127.0.0.1:%s", port);
   const char *addresses[] = { address, NULL };
-  Dialler *dialler = g_new0 (Dialler, 1);
+  Dialer *dialer = g_new0 (Dialer, 1);
   struct sockaddr_in own = loopback (0);
   socklen_t length = sizeof own;
   InfPeerId id;
 
   if (!inf_peer_id_from_text (id_text, &id))
     g_error ("%s is no peer id", id_text);
-  dialler->links = links;
-  dialler->endpoint = inf_endpoint_new (&id, addresses);
+  dialer->links = links;
+  dialer->endpoint = inf_endpoint_new (&id, addresses);
   int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (bind (fd, (struct sockaddr *)&own, sizeof own) != 0 || listen (fd, 8) != 0)
     g_error ("listen: %s", g_strerror (errno));
   getsockname (fd, (struct sockaddr *)&own, &length);
   GSocket *listener = g_socket_new_from_fd (fd, NULL);
   GSource *source = g_socket_create_source (listener, G_IO_IN, NULL);
-  g_source_set_callback (source, G_SOURCE_FUNC (on_connection), dialler, NULL);
+  g_source_set_callback (source, G_SOURCE_FUNC (on_connection), dialer, NULL);
   g_source_attach (source, NULL);
   printf ("%u\n", ntohs (own.sin_port));
 }

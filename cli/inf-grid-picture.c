@@ -4,7 +4,7 @@
 #include "cli/inf-text.h"
 #include "common/inf-json.h"
 
-#define NEIGHBOURS_TYPE G_VARIANT_TYPE ("a(sxi)")
+#define NEIGHBOrS_TYPE G_VARIANT_TYPE ("a(sxi)")
 #define LOSSY_PERMILLE 50
 
 /* What one end measured; -1 unknown. */
@@ -83,16 +83,16 @@ add_measurement (InfGridPicture *graph, const char *by, const char *of, gint64 r
 }
 
 static void
-add_neighbours (InfGridPicture *graph, GVariant *peer)
+add_neighbors (InfGridPicture *graph, GVariant *peer)
 {
-  g_autoptr (GVariant) neighbours = g_variant_lookup_value (peer, "neighbours", NEIGHBOURS_TYPE);
+  g_autoptr (GVariant) neighbors = g_variant_lookup_value (peer, "neighbors", NEIGHBOrS_TYPE);
 
-  for (gsize i = 0; neighbours && i < g_variant_n_children (neighbours); i++)
+  for (gsize i = 0; neighbors && i < g_variant_n_children (neighbors); i++)
     {
       const char *id;
       gint64 rtt_us;
       gint32 loss_permille;
-      g_variant_get_child (neighbours, i, "(&sxi)", &id, &rtt_us, &loss_permille);
+      g_variant_get_child (neighbors, i, "(&sxi)", &id, &rtt_us, &loss_permille);
       add_measurement (graph, lookup_text (peer, "id"), id, rtt_us, loss_permille);
     }
 }
@@ -139,7 +139,7 @@ inf_grid_picture_new (GVariant *peers)
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
       g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      add_neighbours (graph, peer);
+      add_neighbors (graph, peer);
     }
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {

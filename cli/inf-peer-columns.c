@@ -8,7 +8,7 @@
 /* x, y, height in microseconds, relative error; that is 0 while the coordinate is unknown */
 static double own_coordinate[4];
 
-/* Names of the peers that rows of neighbours know by their ids only. */
+/* Names of the peers that rows of neighbors know by their ids only. */
 static GHashTable *names_by_id;
 
 static char *
@@ -22,21 +22,21 @@ format_slots (GVariant *row)
 }
 
 static char *
-join_neighbours (GVariant *row, gboolean has_times)
+join_neighbors (GVariant *row, gboolean has_times)
 {
-  g_autoptr (GVariant) neighbours
-      = g_variant_lookup_value (row, "neighbours", G_VARIANT_TYPE ("a(sxi)"));
-  gsize n_neighbours = neighbours ? g_variant_n_children (neighbours) : 0;
+  g_autoptr (GVariant) neighbors
+      = g_variant_lookup_value (row, "neighbors", G_VARIANT_TYPE ("a(sxi)"));
+  gsize n_neighbors = neighbors ? g_variant_n_children (neighbors) : 0;
   GString *text = g_string_new (NULL);
 
-  for (gsize i = 0; i < n_neighbours; i++)
+  for (gsize i = 0; i < n_neighbors; i++)
     {
       g_autofree char *rtt = NULL;
       const char *id, *name;
       gint64 rtt_us;
       gint32 loss_permille;
 
-      g_variant_get_child (neighbours, i, "(&sxi)", &id, &rtt_us, &loss_permille);
+      g_variant_get_child (neighbors, i, "(&sxi)", &id, &rtt_us, &loss_permille);
       name = names_by_id ? g_hash_table_lookup (names_by_id, id) : NULL;
       g_string_append (text, i ? ", " : "");
       if (name)
@@ -55,15 +55,15 @@ join_neighbours (GVariant *row, gboolean has_times)
 }
 
 static char *
-format_neighbours (GVariant *row)
+format_neighbors (GVariant *row)
 {
-  return join_neighbours (row, FALSE);
+  return join_neighbors (row, FALSE);
 }
 
 static char *
-format_neighbours_with_times (GVariant *row)
+format_neighbors_with_times (GVariant *row)
 {
-  return join_neighbours (row, TRUE);
+  return join_neighbors (row, TRUE);
 }
 
 static char *
@@ -170,7 +170,7 @@ const InfColumn inf_peer_list_columns[] = {
   { "rtt-us", "RTT", INF_CELL_RTT, .format = format_rtt },
   { "loss-permille", "LOSS", INF_CELL_NUMBER, .format = format_loss },
   { "heard-ms", "HEARD", INF_CELL_NUMBER, .format = format_heard },
-  { "neighbours", "NEIGHBOURS", INF_CELL_TEXT, .format = format_neighbours },
+  { "neighbors", "NEIGHBOrS", INF_CELL_TEXT, .format = format_neighbors },
   { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { "hosting", "HOSTING", INF_CELL_YES_NO, .is_extra = TRUE },
   { "supernode", "SUPERNODE", INF_CELL_YES_NO, .is_extra = TRUE },
@@ -210,7 +210,7 @@ const InfColumn inf_peer_record_columns[] = {
   { "version", "Version", INF_CELL_TEXT },
   { "open-mpi", "Open MPI", INF_CELL_TEXT },
   { "offers", "Offers", INF_CELL_TEXT },
-  { "neighbours", "Neighbours", INF_CELL_TEXT, .format = format_neighbours_with_times },
+  { "neighbors", "Neighbors", INF_CELL_TEXT, .format = format_neighbors_with_times },
   { NULL },
 };
 

@@ -42,7 +42,7 @@ inf_terminal_get_width (int fd)
 /**
  * inf_terminal_wants_color:
  *
- * Returns: whether messages may be coloured: a terminal reads them, and `NO_COLOR` is not set
+ * Returns: whether messages may be colored: a terminal reads them, and `NO_COLOR` is not set
  *   (https://no-color.org: any value that is not empty)
  */
 gboolean

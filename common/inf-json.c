@@ -17,7 +17,7 @@ static const TupleNames tuple_names[] = {
   { "host-spent", "(st)", { "host", "spent" } },
   { "hosts", "(sut)", { "name", "slots", "price" } },
   { "missing", "(sss)", { "name", "why", "host" } },
-  { "neighbours", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
+  { "neighbors", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
   { "outputs", "(stss)", { "name", "size-bytes", "sha256", "host" } },
   { "steps", "(sxx)", { "step", "begin-unix", "end-unix" } },
   { "verified", "(ss)", { "name", "state" } },

@@ -1,7 +1,7 @@
 #include "daemon/inf-node-private.h"
 
 #include "common/inf-error.h"
-#include "daemon/session/inf-enrolment-service.h"
+#include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-port-check.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
@@ -148,7 +148,7 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   InfNode *self = g_task_get_source_object (task);
   g_auto (GStrv) addresses = NULL;
   GError *error = NULL;
-  g_autoptr (InfMembership) membership = inf_enrolment_join_finish (result, &addresses, &error);
+  g_autoptr (InfMembership) membership = inf_enrollment_join_finish (result, &addresses, &error);
 
   if (!membership || !make_room (self, &error)
       || !inf_membership_save (membership, self->state_dir, &error)
@@ -197,7 +197,7 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
                                "this node is in a grid; run “infinity grid leave” first");
       return;
     }
-  inf_enrolment_join_async (inf_identity_get_keypair (node->identity), token, name, on_joined,
+  inf_enrollment_join_async (inf_identity_get_keypair (node->identity), token, name, on_joined,
                             g_steal_pointer (&task));
 }
 

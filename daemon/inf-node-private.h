@@ -21,7 +21,7 @@ struct _InfNode
   InfMembership *membership; /* NULL while locked, or in no grid */
   InfLedger *ledger;         /* of the grid */
   InfJobStore *job_store;
-  InfTaskCatalogue *tasks;
+  InfTaskCatalog *tasks;
   InfSharedFolders *folders;
   InfTraffic *traffic;
   InfOwnerFiles *owner_files; /* what its owner keeps in the store */

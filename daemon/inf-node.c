@@ -48,7 +48,7 @@ inf_node_finalize (GObject *object)
   inf_node_clear_files (self);
   g_clear_pointer (&self->result_writer, inf_result_writer_free);
   g_clear_pointer (&self->results, inf_results_unref);
-  g_clear_pointer (&self->tasks, inf_task_catalogue_free);
+  g_clear_pointer (&self->tasks, inf_task_catalog_free);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->ledger, inf_ledger_close);
   g_clear_pointer (&self->store, inf_store_unref);
@@ -143,7 +143,7 @@ open_stores (InfNode *self, GError **error)
   g_signal_connect_object (self->identity, "changed", G_CALLBACK (on_identity_changed), self, 0);
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
-  self->tasks = inf_task_catalogue_load (tasks);
+  self->tasks = inf_task_catalog_load (tasks);
   /* before what nobody needs is swept out of the store */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
   inf_node_init_files (self);
@@ -604,7 +604,7 @@ inf_node_get_context (InfNode *node)
   return node->session ? inf_session_get_context (node->session) : NULL;
 }
 
-const InfTaskCatalogue *
+const InfTaskCatalog *
 inf_node_get_tasks (InfNode *node)
 {
   return node->tasks;

@@ -85,7 +85,7 @@ InfChat *inf_node_get_chat (InfNode *node);
 InfLedger *inf_node_get_ledger (InfNode *node);
 InfJobContext *inf_node_get_context (InfNode *node);
 InfResults *inf_node_get_results (InfNode *node);
-const InfTaskCatalogue *inf_node_get_tasks (InfNode *node);
+const InfTaskCatalog *inf_node_get_tasks (InfNode *node);
 InfStore *inf_node_get_store (InfNode *node);
 InfSharedFolders *inf_node_get_folders (InfNode *node);
 InfOwnerFiles *inf_node_get_owner_files (InfNode *node);

@@ -18,7 +18,7 @@
     <file preprocess="xml-stripblanks" alias="infinity-add-symbolic.svg">../assets/icons/infinity-add-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-chat-symbolic.svg">../assets/icons/infinity-chat-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-multiply-symbolic.svg">../assets/icons/infinity-multiply-symbolic.svg</file>
-    <file preprocess="xml-stripblanks" alias="infinity-neighbours-symbolic.svg">../assets/icons/infinity-neighbours-symbolic.svg</file>
+    <file preprocess="xml-stripblanks" alias="infinity-neighbors-symbolic.svg">../assets/icons/infinity-neighbors-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-offline-symbolic.svg">../assets/icons/infinity-offline-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-paused-symbolic.svg">../assets/icons/infinity-paused-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-plot-symbolic.svg">../assets/icons/infinity-plot-symbolic.svg</file>

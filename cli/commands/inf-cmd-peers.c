@@ -126,7 +126,7 @@ run_show (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, arguments[0], &peer, NULL, error))
     return INF_EXIT_FAILURE;
-  /* for the names of its neighbours and the time to it; without them there are ids, and none */
+  /* for the names of its neighbors and the time to it; without them there are ids, and none */
   if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, NULL))
     inf_peer_columns_remember (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);

@@ -89,7 +89,7 @@ append_matrix (GtkBox *box, const char *title, GPtrArray *hosts, const InfPingTi
  * inf_ping_view_new:
  * @matrix: what `taskping` measured
  *
- * Returns: (transfer floating): round trips and bandwidths of all pairs of hosts, in colours
+ * Returns: (transfer floating): round trips and bandwidths of all pairs of hosts, in colors
  */
 GtkWidget *
 inf_ping_view_new (const InfPingMatrix *matrix)

@@ -37,7 +37,7 @@ inf_result_words_mark_icon (InfOutputMark mark)
     }
 }
 
-/* Returns: (nullable): how its icon is coloured */
+/* Returns: (nullable): how its icon is colored */
 const char *
 inf_result_words_mark_class (InfOutputMark mark)
 {

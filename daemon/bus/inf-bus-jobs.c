@@ -160,7 +160,7 @@ handle_list_tasks (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, co
                                            "no language has a name that long");
   else
     inf_dbus_jobs1_complete_list_tasks (
-        skeleton, invocation, inf_task_catalogue_describe (inf_node_get_tasks (node), language));
+        skeleton, invocation, inf_task_catalog_describe (inf_node_get_tasks (node), language));
   return TRUE;
 }
 

@@ -6,7 +6,7 @@
 /* Whether others reach this node's port. A firewall lets replies in, so gossip and the links that
  * this node dials look healthy behind it; only a member that dials back can tell.
  *
- * That member dials as if to enrol, with a secret that is none. Being denied proves that this
+ * That member dials as if to enroll, with a secret that is none. Being denied proves that this
  * node's key answered: the check can't be used to scan other ports, and it leaves the links between
  * the two alone. The reply is one byte, 1 for reached. */
 #define METHOD "port.check"
@@ -33,12 +33,12 @@ typedef struct
 } Dial;
 
 static void
-on_dialled_back (GObject *source, GAsyncResult *result, gpointer user_data)
+on_dialed_back (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Dial *dial = user_data;
   g_autoptr (GError) error = NULL;
 
-  g_bytes_unref (inf_links_enrol_finish (INF_LINKS (source), result, &error));
+  g_bytes_unref (inf_links_enroll_finish (INF_LINKS (source), result, &error));
   guint8 is_reached = g_error_matches (error, INF_ERROR, INF_ERROR_DENIED);
   g_autoptr (GBytes) reply = g_bytes_new (&is_reached, 1);
   inf_link_call_return (dial->call, reply);
@@ -66,8 +66,8 @@ on_check_asked (InfLinkCall *call, gpointer user_data)
   Dial *dial = g_new (Dial, 1);
   *dial = (Dial){ g_rc_box_acquire (server), call };
   server->n_dials++;
-  inf_links_enrol_async (server->links, endpoint, filler, METHOD, filler, DIAL_TIMEOUT_MS, NULL,
-                         on_dialled_back, dial);
+  inf_links_enroll_async (server->links, endpoint, filler, METHOD, filler, DIAL_TIMEOUT_MS, NULL,
+                         on_dialed_back, dial);
 }
 
 /**

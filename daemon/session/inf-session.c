@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "daemon/session/inf-capacity.h"
 #include "daemon/session/inf-disk-watch.h"
-#include "daemon/session/inf-enrolment-service.h"
+#include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
 #include "daemon/session/inf-head-publisher.h"
 #include "daemon/session/inf-port-check.h"
@@ -181,7 +181,7 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 }
 
 static void
-on_last_peer_dialled (GObject *source, GAsyncResult *result, gpointer user_data)
+on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree GWeakRef *session = user_data;
   g_autoptr (InfSession) self = g_weak_ref_get (session);
@@ -208,7 +208,7 @@ ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
   /* the session must not outlive the parts that it borrows */
   GWeakRef *session = g_new (GWeakRef, 1);
   g_weak_ref_init (session, self);
-  inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialled, session);
+  inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialed, session);
 }
 
 static void
@@ -351,13 +351,13 @@ start_heads (gpointer owner, GError **error)
 }
 
 static gpointer
-start_enrolment (gpointer owner, GError **error)
+start_enrollment (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
   if (!inf_membership_is_founder (self->parts.membership))
     return NULL;
-  return inf_enrolment_service_new (get_links (self), inf_session_get_gossip (self),
+  return inf_enrollment_service_new (get_links (self), inf_session_get_gossip (self),
                                     self->parts.membership, self->parts.state_dir, error);
 }
 
@@ -584,7 +584,7 @@ static const InfSessionService services[] = {
   { "table", start_table, NULL, (GDestroyNotify)inf_dht_stop },
   { "heads", start_heads, NULL, (GDestroyNotify)inf_head_publisher_stop },
   { "context", start_context, NULL, (GDestroyNotify)inf_job_context_unref },
-  { "enrolment", start_enrolment, NULL, (GDestroyNotify)inf_enrolment_service_free },
+  { "enrollment", start_enrollment, NULL, (GDestroyNotify)inf_enrollment_service_free },
   { "host", start_host, stop_host, g_object_unref },
   { "capacity", start_capacity, NULL, (GDestroyNotify)inf_capacity_free },
   { "disk-watch", start_disk_watch, NULL, (GDestroyNotify)inf_disk_watch_free },

@@ -1,17 +1,17 @@
 #include "daemon/views/inf-views.h"
 
 static GVariant *
-describe_neighbours (const InfPeerInfo *info)
+describe_neighbors (const InfPeerInfo *info)
 {
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sxi)"));
-  for (guint i = 0; i < info->neighbours->len; i++)
+  for (guint i = 0; i < info->neighbors->len; i++)
     {
-      const InfNeighbour *neighbour = &g_array_index (info->neighbours, InfNeighbour, i);
-      g_autofree char *id = inf_peer_id_to_text (&neighbour->id);
-      int loss = neighbour->loss_permille == INF_LOSS_UNKNOWN ? -1 : neighbour->loss_permille;
-      g_variant_builder_add (&builder, "(sxi)", id, (gint64)neighbour->rtt_us, loss);
+      const InfNeighbor *neighbor = &g_array_index (info->neighbors, InfNeighbor, i);
+      g_autofree char *id = inf_peer_id_to_text (&neighbor->id);
+      int loss = neighbor->loss_permille == INF_LOSS_UNKNOWN ? -1 : neighbor->loss_permille;
+      g_variant_builder_add (&builder, "(sxi)", id, (gint64)neighbor->rtt_us, loss);
     }
   return g_variant_builder_end (&builder);
 }
@@ -60,7 +60,7 @@ describe_contact (const InfPeerInfo *info, GVariantDict *dict)
                          info->loss_permille == INF_LOSS_UNKNOWN ? -1 : info->loss_permille);
   g_variant_dict_insert (dict, "heard-ms", "x", heard_ms (info));
   g_variant_dict_insert_value (dict, "coordinate", describe_coordinate (&info->coordinate));
-  g_variant_dict_insert_value (dict, "neighbours", describe_neighbours (info));
+  g_variant_dict_insert_value (dict, "neighbors", describe_neighbors (info));
 }
 
 /**

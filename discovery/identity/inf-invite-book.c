@@ -317,7 +317,7 @@ inf_invite_book_check (InfInviteBook *book, const guint8 secret[INF_INVITE_SECRE
  * @now_unix_us: the time
  * @error: as inf_invite_book_check()
  *
- * For the password of an enrolment's link. #INF_ERROR_DENIED means: close without an answer. A
+ * For the password of an enrollment's link. #INF_ERROR_DENIED means: close without an answer. A
  * spent or expired secret was real once, its bearer may be let in to hear why it holds no longer.
  *
  * Returns: whether @secret_text can still be spent by someone

@@ -1,6 +1,6 @@
 identity_lib = static_library('inf-identity',
   'inf-certificate.c',
-  'inf-enrolment.c',
+  'inf-enrollment.c',
   'inf-grid.c',
   'inf-grid-order.c',
   'inf-identity-file.c',

@@ -11,7 +11,7 @@ struct _InfLinkCall
 {
   InfPeerId peer_id;
   InfPublicKey public_key;
-  gboolean is_enrolment;
+  gboolean is_enrollment;
   gboolean is_saved_first;
   GBytes *request;
   GCancellable *cancellable;
@@ -79,14 +79,14 @@ not_saved (void)
 /* Serving */
 
 static GError *
-may_not_call (InfLinks *links, const char *name, gboolean is_enrolment)
+may_not_call (InfLinks *links, const char *name, gboolean is_enrollment)
 {
   const InfLinksMethod *method = g_hash_table_lookup (links->methods, name);
 
-  if (method && (method->flags == INF_LINK_METHOD_ENROLMENT) == is_enrolment)
+  if (method && (method->flags == INF_LINK_METHOD_ENROLLMENT) == is_enrollment)
     return NULL;
   /* Who is no member doesn't learn what members can ask. */
-  if (is_enrolment || method)
+  if (is_enrollment || method)
     return g_error_new (INF_ERROR, INF_ERROR_DENIED, "%s is not for you to call", name);
   return g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node has no method %s", name);
 }
@@ -95,7 +95,7 @@ static void
 dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 {
   const InfLinksMethod *method = g_hash_table_lookup (links->methods, name);
-  g_autoptr (GError) error = may_not_call (links, name, call->is_enrolment);
+  g_autoptr (GError) error = may_not_call (links, name, call->is_enrollment);
 
   call->is_saved_first = must_save_first (links, name);
   if (error)
@@ -115,8 +115,8 @@ inf_links_take_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *
 {
   InfLinkCall *call = call_new (request, inf_link_session_get_public_key (session));
 
-  call->is_enrolment = inf_link_session_get_mode (session) == INF_LINK_SESSION_ENROLMENT;
-  if (call->is_enrolment)
+  call->is_enrollment = inf_link_session_get_mode (session) == INF_LINK_SESSION_ENROLLMENT;
+  if (call->is_enrollment)
     {
       memset (&call->peer_id, 0, sizeof call->peer_id);
       memset (&call->public_key, 0, sizeof call->public_key);
@@ -139,7 +139,7 @@ inf_links_abandon_call (InfLinkExchange *exchange)
 /**
  * inf_link_call_get_peer_id:
  *
- * Returns: (transfer none): the caller; all zero for one that enrols, who has proved no key
+ * Returns: (transfer none): the caller; all zero for one that enrolls, who has proved no key
  */
 const InfPeerId *
 inf_link_call_get_peer_id (InfLinkCall *call)
@@ -260,7 +260,7 @@ call_finished (InfLinkExchange *exchange, GBytes *reply, const GError *error, gp
   InfLinksOp *op = user_data;
 
   /* A session that was made for one call. */
-  if (inf_link_session_get_mode (op->session) == INF_LINK_SESSION_ENROLMENT)
+  if (inf_link_session_get_mode (op->session) == INF_LINK_SESSION_ENROLLMENT)
     inf_link_session_close (op->session, "enrolled");
   return_local (op, reply, error);
   inf_links_op_unref (op);
@@ -389,17 +389,17 @@ inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error)
 }
 
 /**
- * inf_links_enrol_async:
+ * inf_links_enroll_async:
  * @endpoint: the invite's issuer
  * @secret: the invite's secret
- * @method: a method for enrolment
+ * @method: a method for enrollment
  * @timeout_ms: how long it may take
  * @cancellable: (nullable): ends it
  * @callback: gets the result
  * @user_data: for @callback
  */
 void
-inf_links_enrol_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, const char *method,
+inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, const char *method,
                        GBytes *request, guint timeout_ms, GCancellable *cancellable,
                        GAsyncReadyCallback callback, gpointer user_data)
 {
@@ -408,19 +408,19 @@ inf_links_enrol_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, c
 
   if (!op)
     return;
-  inf_links_dial_to_enrol (links, op, secret);
+  inf_links_dial_to_enroll (links, op, secret);
   inf_links_op_unref (op);
 }
 
 /**
- * inf_links_enrol_finish:
+ * inf_links_enroll_finish:
  * @error: as inf_links_call_finish(); #INF_ERROR_DENIED also for a secret that is unknown, spent or
  *   expired
  *
  * Returns: (transfer full) (nullable): the answer
  */
 GBytes *
-inf_links_enrol_finish (InfLinks *links, GAsyncResult *result, GError **error)
+inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }

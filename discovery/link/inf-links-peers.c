@@ -14,14 +14,14 @@
 #define MAX_UNAUTHENTICATED 64
 #define MAX_UNAUTHENTICATED_PER_ADDRESS 16
 #define MAX_SESSIONS_PER_PEER 4
-#define MAX_ENROLMENTS 64
-#define ENROLMENT_MS 60000
+#define MAX_ENROLLMENTS 64
+#define ENROLLMENT_MS 60000
 
 typedef struct
 {
   InfPeerId id;
   GPtrArray *sessions; /* up, the latest last; not owned */
-  InfLinkSession *dialling;
+  InfLinkSession *dialing;
   GQueue waiting; /* InfLinksOp, owned */
 } Peer;
 
@@ -52,7 +52,7 @@ ensure_peer (InfLinks *links, const InfPeerId *id)
 static void
 forget_idle_peer (InfLinks *links, Peer *peer)
 {
-  if (peer->sessions->len == 0 && !peer->dialling && g_queue_is_empty (&peer->waiting))
+  if (peer->sessions->len == 0 && !peer->dialing && g_queue_is_empty (&peer->waiting))
     g_hash_table_remove (links->peers, &peer->id);
 }
 
@@ -137,42 +137,42 @@ on_authorize (InfLinkSession *session, const InfPublicKey *key, GBytes *certific
 }
 
 static guint
-count_enrolments (InfLinks *links)
+count_enrollments (InfLinks *links)
 {
   guint n = 0;
 
   for (guint i = 0; i < links->sessions->len; i++)
     {
       InfLinkSession *session = links->sessions->pdata[i];
-      if (inf_link_session_is_up (session) && !inf_link_session_is_dialled (session)
-          && inf_link_session_get_mode (session) == INF_LINK_SESSION_ENROLMENT)
+      if (inf_link_session_is_up (session) && !inf_link_session_is_dialed (session)
+          && inf_link_session_get_mode (session) == INF_LINK_SESSION_ENROLLMENT)
         n++;
     }
   return n;
 }
 
 static gboolean
-on_enrol (InfLinkSession *session, GBytes *secret)
+on_enroll (InfLinkSession *session, GBytes *secret)
 {
   InfLinks *links = inf_link_session_get_owner (session);
 
-  return links->enrol && count_enrolments (links) < MAX_ENROLMENTS
-         && links->enrol (secret, links->enrol_data);
+  return links->enroll && count_enrollments (links) < MAX_ENROLLMENTS
+         && links->enroll (secret, links->enroll_data);
 }
 
 static gboolean
-on_enrolment_over (gpointer data)
+on_enrollment_over (gpointer data)
 {
   inf_link_session_close (data, "the time for enrolling is over");
   return G_SOURCE_REMOVE;
 }
 
 static void
-limit_enrolment (InfLinks *links, InfLinkSession *session)
+limit_enrollment (InfLinks *links, InfLinkSession *session)
 {
-  g_autoptr (GSource) timer = g_timeout_source_new (ENROLMENT_MS);
+  g_autoptr (GSource) timer = g_timeout_source_new (ENROLLMENT_MS);
 
-  g_source_set_callback (timer, on_enrolment_over, inf_link_session_ref (session),
+  g_source_set_callback (timer, on_enrollment_over, inf_link_session_ref (session),
                          (GDestroyNotify)inf_link_session_unref);
   g_source_attach (timer, links->context);
 }
@@ -190,8 +190,8 @@ on_member_up (InfLinks *links, InfLinkSession *session)
 {
   Peer *peer = ensure_peer (links, inf_link_session_get_peer_id (session));
 
-  if (peer->dialling == session)
-    peer->dialling = NULL;
+  if (peer->dialing == session)
+    peer->dialing = NULL;
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
     inf_link_session_close (peer->sessions->pdata[0], "the peer made too many links");
   g_ptr_array_add (peer->sessions, session);
@@ -202,7 +202,7 @@ on_member_up (InfLinks *links, InfLinkSession *session)
 }
 
 static void
-start_enrolment (InfLinks *links, InfLinkSession *session)
+start_enrollment (InfLinks *links, InfLinkSession *session)
 {
   InfLinksOp *op = g_hash_table_lookup (links->enrolling, session);
 
@@ -220,10 +220,10 @@ on_up (InfLinkSession *session)
 
   if (inf_link_session_get_mode (session) == INF_LINK_SESSION_MEMBER)
     on_member_up (links, session);
-  else if (inf_link_session_is_dialled (session))
-    start_enrolment (links, session);
+  else if (inf_link_session_is_dialed (session))
+    start_enrollment (links, session);
   else
-    limit_enrolment (links, session);
+    limit_enrollment (links, session);
 }
 
 static void
@@ -235,9 +235,9 @@ on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
   if (!peer)
     return;
   gboolean was_up = g_ptr_array_remove (peer->sessions, session);
-  if (peer->dialling == session)
-    peer->dialling = NULL;
-  if (peer->sessions->len == 0 && !peer->dialling)
+  if (peer->dialing == session)
+    peer->dialing = NULL;
+  if (peer->sessions->len == 0 && !peer->dialing)
     fail_waiting (peer, error);
   gboolean is_last = was_up && peer->sessions->len == 0;
   forget_idle_peer (links, peer);
@@ -282,7 +282,7 @@ on_channel (InfLinkSession *session, InfLinkPort *port)
 
 static const InfLinkSessionFuncs session_funcs = {
   .authorize = on_authorize,
-  .enrol = on_enrol,
+  .enroll = on_enroll,
   .up = on_up,
   .down = on_down,
   .call = on_call,
@@ -304,7 +304,7 @@ start_session (InfLinks *links, InfLinkSession *session)
 static InfLinkSession *
 dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *credential)
 {
-  return start_session (links, inf_link_session_new_dialled (links->keypair, endpoint, mode,
+  return start_session (links, inf_link_session_new_dialed (links->keypair, endpoint, mode,
                                                              credential, &session_funcs, links));
 }
 
@@ -319,7 +319,7 @@ fail_stopped (InfLinksOp *op)
 
 /**
  * inf_links_submit:
- * @op: starts when there is a session to its peer, which is dialled when there is none; at once and
+ * @op: starts when there is a session to its peer, which is dialed when there is none; at once and
  *   without a session when the peer is this node
  */
 void
@@ -344,24 +344,24 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
       return;
     }
   g_queue_push_tail (&peer->waiting, inf_links_op_ref (op));
-  if (!peer->dialling)
-    peer->dialling = dial (links, op->endpoint, INF_LINK_SESSION_MEMBER, links->certificate);
+  if (!peer->dialing)
+    peer->dialing = dial (links, op->endpoint, INF_LINK_SESSION_MEMBER, links->certificate);
 }
 
 /**
- * inf_links_dial_to_enrol:
+ * inf_links_dial_to_enroll:
  * @op: starts when its own session, made for it, is up
  * @secret: the invite's
  */
 void
-inf_links_dial_to_enrol (InfLinks *links, InfLinksOp *op, GBytes *secret)
+inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
 {
   if (links->is_stopped)
     {
       fail_stopped (op);
       return;
     }
-  InfLinkSession *session = dial (links, op->endpoint, INF_LINK_SESSION_ENROLMENT, secret);
+  InfLinkSession *session = dial (links, op->endpoint, INF_LINK_SESSION_ENROLLMENT, secret);
   g_hash_table_insert (links->enrolling, session, inf_links_op_ref (op));
 }
 
@@ -405,7 +405,7 @@ may_accept (InfLinks *links, const struct in6_addr *host)
   for (guint i = 0; i < links->sessions->len; i++)
     {
       InfLinkSession *session = links->sessions->pdata[i];
-      if (inf_link_session_is_dialled (session) || inf_link_session_is_up (session))
+      if (inf_link_session_is_dialed (session) || inf_link_session_is_up (session))
         continue;
       n++;
       if (memcmp (inf_link_session_get_remote_host (session), host, sizeof *host) == 0)
@@ -456,7 +456,7 @@ forget_sessions (gpointer key, gpointer value, gpointer user_data)
 {
   Peer *peer = value;
 
-  peer->dialling = NULL;
+  peer->dialing = NULL;
   g_ptr_array_set_size (peer->sessions, 0);
 }
 
@@ -467,7 +467,7 @@ fail_peer_stopped (gpointer key, gpointer value, gpointer user_data)
 }
 
 static void
-fail_enrolment_stopped (gpointer key, gpointer value, gpointer user_data)
+fail_enrollment_stopped (gpointer key, gpointer value, gpointer user_data)
 {
   inf_links_op_fail (value, user_data);
 }
@@ -483,7 +483,7 @@ inf_links_peers_stop (InfLinks *links)
   g_ptr_array_set_size (links->sessions, 0);
   g_hash_table_foreach (links->peers, forget_sessions, NULL);
   g_hash_table_foreach (links->peers, fail_peer_stopped, error);
-  g_hash_table_foreach (links->enrolling, fail_enrolment_stopped, error);
+  g_hash_table_foreach (links->enrolling, fail_enrollment_stopped, error);
   g_hash_table_remove_all (links->enrolling);
   g_hash_table_remove_all (links->peers);
 }

@@ -75,9 +75,9 @@ struct _InfLinks
   InfLinksAuthorizeFunc authorize;
   gpointer authorize_data;
   GDestroyNotify authorize_destroy;
-  InfLinksEnrolFunc enrol;
-  gpointer enrol_data;
-  GDestroyNotify enrol_destroy;
+  InfLinksEnrolFunc enroll;
+  gpointer enroll_data;
+  GDestroyNotify enroll_destroy;
 
   GHashTable *methods;   /* name → InfLinksMethod */
   GHashTable *services;  /* name → InfLinksService */
@@ -102,7 +102,7 @@ GTask *inf_links_op_take_task (InfLinksOp *op);
 /* inf-links-peers.c */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
 void inf_links_withdraw (InfLinks *links, InfLinksOp *op);
-void inf_links_dial_to_enrol (InfLinks *links, InfLinksOp *op, GBytes *secret);
+void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
 void inf_links_accept_fd (InfLinks *links, int fd);
 void inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network);
 void inf_links_peers_init (InfLinks *links);

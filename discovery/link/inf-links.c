@@ -100,7 +100,7 @@ inf_links_stop (InfLinks *links)
   inf_links_stop_listening (links);
   inf_links_peers_stop (links);
   inf_links_set_authorize (links, NULL, NULL, NULL);
-  inf_links_set_enrol (links, NULL, NULL, NULL);
+  inf_links_set_enroll (links, NULL, NULL, NULL);
   g_hash_table_remove_all (links->methods);
   g_hash_table_remove_all (links->services);
 }
@@ -136,20 +136,20 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
 }
 
 /**
- * inf_links_set_enrol:
- * @func: (nullable): decides whether a secret opens a session for enrolment; NULL: none does
+ * inf_links_set_enroll:
+ * @func: (nullable): decides whether a secret opens a session for enrollment; NULL: none does
  * @user_data: for @func
  * @destroy: (nullable): for @user_data
  */
 void
-inf_links_set_enrol (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
+inf_links_set_enroll (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
                      GDestroyNotify destroy)
 {
-  if (links->enrol_destroy)
-    links->enrol_destroy (links->enrol_data);
-  links->enrol = func;
-  links->enrol_data = user_data;
-  links->enrol_destroy = destroy;
+  if (links->enroll_destroy)
+    links->enroll_destroy (links->enroll_data);
+  links->enroll = func;
+  links->enroll_data = user_data;
+  links->enroll_destroy = destroy;
 }
 
 /**

@@ -35,7 +35,7 @@ typedef gboolean (*InfLinksAuthorizeFunc) (const InfPublicKey *key, GBytes *cert
  * InfLinksEnrolFunc:
  * @secret: the invite's secret that was presented as a password
  *
- * Returns: whether this secret may be used to call the methods marked for enrolment. It is not
+ * Returns: whether this secret may be used to call the methods marked for enrollment. It is not
  *   spent by asking.
  */
 typedef gboolean (*InfLinksEnrolFunc) (GBytes *secret, gpointer user_data);
@@ -61,12 +61,12 @@ typedef void (*InfLinkServiceFunc) (InfLinkIncoming *incoming, gpointer user_dat
 /**
  * InfLinkMethodFlags:
  * @INF_LINK_METHOD_MEMBERS: for authorised members
- * @INF_LINK_METHOD_ENROLMENT: for sessions that came with an invite's secret, and only those
+ * @INF_LINK_METHOD_ENROLLMENT: for sessions that came with an invite's secret, and only those
  */
 typedef enum
 {
   INF_LINK_METHOD_MEMBERS,
-  INF_LINK_METHOD_ENROLMENT,
+  INF_LINK_METHOD_ENROLLMENT,
 } InfLinkMethodFlags;
 
 InfLinks *inf_links_new (InfKeypair *keypair);
@@ -77,7 +77,7 @@ void inf_links_stop (InfLinks *links);
 void inf_links_set_certificate (InfLinks *links, GBytes *certificate);
 void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data,
                               GDestroyNotify destroy);
-void inf_links_set_enrol (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
+void inf_links_set_enroll (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
                           GDestroyNotify destroy);
 void inf_links_save_first (InfLinks *links, const char *prefix);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
@@ -92,12 +92,12 @@ void inf_links_connect_async (InfLinks *links, InfEndpoint *endpoint, GCancellab
                               GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_links_connect_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
-/* The enrolment's call: a session of its own, with the secret as its password. */
-void inf_links_enrol_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
+/* The enrollment's call: a session of its own, with the secret as its password. */
+void inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
                             const char *method, GBytes *request, guint timeout_ms,
                             GCancellable *cancellable, GAsyncReadyCallback callback,
                             gpointer user_data);
-GBytes *inf_links_enrol_finish (InfLinks *links, GAsyncResult *result, GError **error);
+GBytes *inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
 void inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
                            GBytes *request, guint timeout_ms, GCancellable *cancellable,

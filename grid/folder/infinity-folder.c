@@ -135,7 +135,7 @@ typedef struct
 {
   struct sockaddr_in server;
   int socket_fd;
-  gboolean has_dialled;
+  gboolean has_dialed;
   InfFolderStream *stream;
   gboolean is_answer_refused; /* by the kernel */
 } Carrier;
@@ -158,9 +158,9 @@ send_to_server (const void *head, gsize head_bytes, const void *body, gsize body
 {
   Carrier *carrier = user_data;
 
-  if (!carrier->has_dialled) /* a failure shows in receiving */
+  if (!carrier->has_dialed) /* a failure shows in receiving */
     connect (carrier->socket_fd, (struct sockaddr *)&carrier->server, sizeof carrier->server);
-  carrier->has_dialled = TRUE;
+  carrier->has_dialed = TRUE;
   inf_folder_stream_send (carrier->stream, head, head_bytes, body, body_bytes);
 }
 
@@ -211,7 +211,7 @@ run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
 
       if (carrier.is_answer_refused || unsent_bytes > MAX_UNSENT_BYTES)
         return INF_FOLDER_EXIT_NONSENSE;
-      poll (fds, carrier.has_dialled ? 2 : 1,
+      poll (fds, carrier.has_dialed ? 2 : 1,
             inf_folder_client_expire (client, g_get_monotonic_time ()));
       if (fds[1].revents & POLLOUT)
         inf_folder_stream_flush (stream);

@@ -103,9 +103,9 @@ check_keys (GVariant *dictionary, GError **error)
 }
 
 static gboolean
-refuse_task (const char *program, const InfTaskCatalogue *tasks, GError **error)
+refuse_task (const char *program, const InfTaskCatalog *tasks, GError **error)
 {
-  g_autofree char *names = tasks ? inf_task_catalogue_dup_names (tasks) : g_strdup ("");
+  g_autofree char *names = tasks ? inf_task_catalog_dup_names (tasks) : g_strdup ("");
 
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "there is no built-in task “%s”; there are: %s",
                program, *names ? names : "none");
@@ -113,11 +113,11 @@ refuse_task (const char *program, const InfTaskCatalogue *tasks, GError **error)
 }
 
 static gboolean
-find_kind (GVariant *dictionary, const char *program, const InfTaskCatalogue *tasks,
+find_kind (GVariant *dictionary, const char *program, const InfTaskCatalog *tasks,
            InfProgramKind *ret_kind, GError **error)
 {
   const char *text;
-  gboolean is_task = tasks && inf_task_catalogue_has (tasks, program);
+  gboolean is_task = tasks && inf_task_catalog_has (tasks, program);
 
   if (g_variant_lookup (dictionary, "kind", "&s", &text))
     {
@@ -177,13 +177,13 @@ read_inputs (InfJobSpec *spec, GVariant *dictionary)
 }
 
 static gboolean
-read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalogue *tasks,
+read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalog *tasks,
                GError **error)
 {
   const char *text = "";
 
   if (!g_variant_lookup (dictionary, "internet", "&s", &text) && spec->kind == INF_PROGRAM_BUILTIN
-      && tasks && inf_task_catalogue_uses_internet (tasks, spec->program))
+      && tasks && inf_task_catalog_uses_internet (tasks, spec->program))
     text = INF_NAME_LIST_ALL;
   g_autofree char *names = inf_name_list_parse (text, error);
   if (names && *names)
@@ -293,9 +293,9 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
 /* A task reads only the files that its arguments name. It would skip any other input, and report a
  * result that has nothing to do with it. */
 static gboolean
-connect_task_inputs (InfJobSpec *spec, const InfTaskCatalogue *tasks, GError **error)
+connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {
-  g_autoptr (GVariant) task = inf_task_catalogue_describe_task (tasks, spec->program);
+  g_autoptr (GVariant) task = inf_task_catalog_describe_task (tasks, spec->program);
 
   for (guint i = 0; i < spec->inputs->len; i++)
     {
@@ -331,7 +331,7 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalogue *tasks, GError **e
  * Returns: (transfer full) (nullable): a valid spec
  */
 InfJobSpec *
-inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *tasks, GError **error)
+inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks, GError **error)
 {
   const char *program;
   InfProgramKind kind;
@@ -369,7 +369,7 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *task
     {
       g_strfreev (spec->restart_files);
       spec->restart_files
-          = g_strsplit (inf_task_catalogue_get_restart_files (tasks, spec->program), ";", 1);
+          = g_strsplit (inf_task_catalog_get_restart_files (tasks, spec->program), ";", 1);
     }
   if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->restart_files[0])
     spec->retries = RETRIES_WITH_RESTART_FILES;

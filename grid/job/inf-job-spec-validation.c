@@ -138,7 +138,7 @@ validate_input (const InfJobInput *input, GHashTable *names, GError **error)
 
 /* An own program lies among its inputs. */
 static gboolean
-validate_neighbours (const InfJobSpec *spec, GError **error)
+validate_neighbors (const InfJobSpec *spec, GError **error)
 {
   g_autofree char *program = inf_job_spec_program_name (spec);
 
@@ -172,7 +172,7 @@ validate_inputs (const InfJobSpec *spec, GError **error)
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!validate_input (spec->inputs->pdata[i], names, error))
       return FALSE;
-  return spec->kind != INF_PROGRAM_OWN || validate_neighbours (spec, error);
+  return spec->kind != INF_PROGRAM_OWN || validate_neighbors (spec, error);
 }
 
 static gboolean

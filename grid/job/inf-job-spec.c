@@ -201,7 +201,7 @@ find_in_input (const InfJobInput *input, const char *path)
  * @program: one of its programs
  *
  * Returns: (transfer full): what the program's file is called on the hosts, whatever the job is. An
- *   own one that is part of an input has its place there, and stays among its neighbours
+ *   own one that is part of an input has its place there, and stays among its neighbors
  */
 char *
 inf_job_spec_find_place (const InfJobSpec *spec, const char *program)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-sha256.h"
-#include "grid/job/inf-task-catalogue.h"
+#include "grid/job/inf-task-catalog.h"
 
 #include <glib-object.h>
 
@@ -172,7 +172,7 @@ const char *inf_job_spec_get_key_type (const char *name);
 void inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict);
 void inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary);
 void inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv);
-InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalogue *tasks,
+InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
                                           GError **error);
 
 InfJobInput *inf_job_input_new (const char *name, const char *path);

@@ -18,7 +18,7 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-job.c',
   'inf-output-filter.c',
   'inf-progress-line.c',
-  'inf-task-catalogue.c',
+  'inf-task-catalog.c',
   'inf-task-form.c',
   c_pch: gio_pch,
   dependencies: [identity_dep, db_dep, math_dep])

@@ -57,7 +57,7 @@ configure_ranks (InfSandboxConfig *config)
   /* Whom a rank waits for may need its core: another rank, or infinityd, which carries the message.
    * Without yielding, that one waits for the end of a time slice. */
   g_string_append (text, "mpi_yield_when_idle = 1\n");
-  /* Where two ranks have dialled each other at once, Open MPI may look at its sockets only once a
+  /* Where two ranks have dialed each other at once, Open MPI may look at its sockets only once a
    * tick from then on, which is 10 ms unless it is told otherwise. */
   g_string_append (text, "mpi_event_tick_rate = 5\n");
   inf_sandbox_config_add_file (config, "/etc/openmpi/openmpi-mca-params.conf", text->str);

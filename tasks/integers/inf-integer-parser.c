@@ -80,7 +80,7 @@ count_digits (const char *text)
   return strange ? n + (unsigned)__builtin_ctzll (strange) / 8 : 24;
 }
 
-/* The value of eight digits in one word, the first in its lowest byte: neighbours are joined to
+/* The value of eight digits in one word, the first in its lowest byte: neighbors are joined to
  * pairs, pairs to fours, fours to eight. */
 static inline uint64_t
 value_of_8 (uint64_t word)

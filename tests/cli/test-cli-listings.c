@@ -37,14 +37,14 @@ add_peers (InfFakeNode *fake)
           "  'slots-total': <@u 8>, 'slots-free': <@u 6>, 'load-milli': <@u 1250>,"
           "  'price': <@t 2000>, 'hosting': <true>, 'rtt-us': <@x -1>, 'heard-ms': <@x 0>,"
           "  'open-mpi': <'4.1.4'>, 'arch': <'x86_64'>, 'os': <'Debian GNU/Linux 12'>,"
-          "  'offers': <['gromacs']>, 'neighbours': <[('bbbbbbbbbbbbbbbbbbbb', @x 400, 15)]>},"
+          "  'offers': <['gromacs']>, 'neighbors': <[('bbbbbbbbbbbbbbbbbbbb', @x 400, 15)]>},"
           " {'id': <'bbbbbbbbbbbbbbbbbbbb'>, 'name': <'elm\\u001b[2J'>, 'state': <'alive'>,"
           "  'address': <'10.0.0.2:7848'>, 'cores': <@u 2>, 'memory-bytes': <@t 2147483648>,"
           "  'slots-total': <@u 2>, 'slots-free': <@u 0>, 'load-milli': <@u 0>,"
           "  'price': <@t 1500000>, 'hosting': <false>, 'rtt-us': <@x 400>, 'heard-ms': <@x 900>,"
           "  'loss-permille': <15>, 'coordinate': <[100.0, -20.0, 80.0, 0.25]>,"
           "  'open-mpi': <''>, 'arch': <'x86_64'>, 'os': <''>, 'offers': <@as []>,"
-          "  'neighbours': <[('aaaaaaaaaaaaaaaaaaaa', @x 420, -1), ('unknownpeer12345', @x -1, "
+          "  'neighbors': <[('aaaaaaaaaaaaaaaaaaaa', @x 420, -1), ('unknownpeer12345', @x -1, "
           "-1)]>}]"));
 }
 
@@ -69,7 +69,7 @@ test_peers (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (run->out->str, ==,
                    "NAME        ADDRESS        CORES    MEMORY  FREE  LOAD  PRICE  STATE     RTT  "
                    "LOSS     HEARD  "
-                   "NEIGHBOURS\n"
+                   "NEIGHBOrS\n"
                    "oak         10.0.0.1:7848      8  16.0 GiB   6/8  1.25  0.002  self        -   "
                    "  -         -  "
                    "elm\\x1b[2J\n"
@@ -84,7 +84,7 @@ test_peers_json (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
   g_autoptr (JsonNode) node = NULL;
-  JsonObject *peer, *neighbour;
+  JsonObject *peer, *neighbor;
 
   add_peers (fixture->fake);
   run = inf_cli_run (fixture->dir, "peers", "--json", NULL);
@@ -94,8 +94,8 @@ test_peers_json (Fixture *fixture, gconstpointer data)
   peer = json_array_get_object_element (json_node_get_array (node), 1);
   g_assert_cmpstr (json_object_get_string_member (peer, "name"), ==, "elm\x1b[2J");
   g_assert_cmpint (json_object_get_int_member (peer, "price"), ==, 1500000);
-  neighbour = json_array_get_object_element (json_object_get_array_member (peer, "neighbours"), 0);
-  g_assert_cmpint (json_object_get_int_member (neighbour, "rtt-us"), ==, 420);
+  neighbor = json_array_get_object_element (json_object_get_array_member (peer, "neighbors"), 0);
+  g_assert_cmpint (json_object_get_int_member (neighbor, "rtt-us"), ==, 420);
 }
 
 static void
@@ -124,9 +124,9 @@ test_peers_quiet_and_columns (Fixture *fixture, gconstpointer data)
                    "bbbbbbbbbb  -         900.0 ms  -\n");
   both = inf_cli_run (fixture->dir, "peers", "--json", "--quiet", NULL);
   g_assert_cmpint (both->status, ==, 2);
-  unknown = inf_cli_run (fixture->dir, "peers", "--columns=colour", NULL);
+  unknown = inf_cli_run (fixture->dir, "peers", "--columns=color", NULL);
   g_assert_cmpint (unknown->status, ==, 2);
-  inf_cli_assert_contains (unknown->err->str, "no column “colour”");
+  inf_cli_assert_contains (unknown->err->str, "no column “color”");
 }
 
 static void
@@ -139,7 +139,7 @@ test_peer_show (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "GetPeer oak"));
   inf_cli_assert_contains (run->out->str, "Peer id:             aaaaaaaaaaaaaaaaaaaa\n");
-  inf_cli_assert_contains (run->out->str, "Neighbours:          elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
+  inf_cli_assert_contains (run->out->str, "Neighbors:          elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
 }
 
 static void
@@ -439,7 +439,7 @@ test_members (Fixture *fixture, gconstpointer data)
 static void
 test_tables_fit_the_terminal (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "peers", "--columns", "name,os,state,neighbours", NULL };
+  const char *const arguments[] = { "peers", "--columns", "name,os,state,neighbors", NULL };
   g_autoptr (InfCliRun) run = NULL;
   g_auto (GStrv) lines = NULL;
 

@@ -544,7 +544,7 @@ main (int argc, char **argv)
   ADD ("terminal-gets-no-reports", test_terminal_gets_no_reports);
   ADD ("terminal-is-read", test_terminal_is_read);
   ADD ("terminal-gets-a-bar", test_terminal_gets_a_bar);
-  ADD_WITH ("terminal-gets-no-colour", "1", test_terminal_gets_a_bar);
+  ADD_WITH ("terminal-gets-no-color", "1", test_terminal_gets_a_bar);
   for (guint i = 0; i < G_N_ELEMENTS (ends); i++)
     {
       g_autofree char *path = g_strconcat ("/cli/run/end/", ends[i].name, NULL);

@@ -11,12 +11,12 @@ some_peers (void)
   return g_variant_ref_sink (g_variant_new_parsed (
       "[{'id': <'bbb'>, 'name': <'elm \"\\\\ \\u001b[2J'>, 'state': <'alive'>,"
       "  'slots-free': <@u 1>, 'slots-total': <@u 2>, 'rtt-us': <@x 400>, 'loss-permille': <60>,"
-      "  'neighbours': <[('aaa', @x 420, 0), ('ccc', @x 900, -1), ('zzz', @x 5, 5),"
+      "  'neighbors': <[('aaa', @x 420, 0), ('ccc', @x 900, -1), ('zzz', @x 5, 5),"
       "                  ('bbb', @x 1, 1)]>},"
       " {'id': <'aaa'>, 'name': <'oak'>, 'state': <'self'>, 'rtt-us': <@x -1>,"
-      "  'neighbours': <[('bbb', @x 380, 10)]>},"
+      "  'neighbors': <[('bbb', @x 380, 10)]>},"
       " {'id': <'ccc'>, 'name': <'ash'>, 'state': <'dead'>, 'rtt-us': <@x 700>,"
-      "  'loss-permille': <-1>, 'neighbours': <@a(sxi) []>}]"));
+      "  'loss-permille': <-1>, 'neighbors': <@a(sxi) []>}]"));
 }
 
 /* One token of the DOT language: a quoted string without its quotes, a word, or a sign. NULL at the

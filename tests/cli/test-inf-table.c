@@ -55,9 +55,9 @@ test_names_the_columns_there_are (void)
   g_autoptr (GVariant) rows = make_rows ("@aa{sv} []");
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_table_render (columns, rows, "name,colour", 0, &error));
+  g_assert_null (inf_table_render (columns, rows, "name,color", 0, &error));
   g_assert_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE);
-  g_assert_nonnull (strstr (error->message, "colour"));
+  g_assert_nonnull (strstr (error->message, "color"));
   g_assert_nonnull (strstr (error->message, "twice"));
 }
 

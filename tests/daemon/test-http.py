@@ -87,7 +87,7 @@ def test_bad_requests(node):
 
 def test_jobs(node):
     for job in ({}, {"program": ""}, {"program": "taskadd", "nodes": "many"},
-                {"program": "taskadd", "colour": "red"}, {"program": "taskadd", "nodes": 2 ** 32 + 1}, [], 7):
+                {"program": "taskadd", "color": "red"}, {"program": "taskadd", "nodes": 2 ** 32 + 1}, [], 7):
         assert node.post("/api/jobs", job)[0] == 400, job
     for hostile in ("{" * 100000, "['\"', " + "[" * 1000000, '[/* " */' + "[" * 1000000, '{"a": "\\ud800\\u0041"}'):
         node.must_fail(400, "POST", "/api/jobs", hostile, Content_Type="application/json")

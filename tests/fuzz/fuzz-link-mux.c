@@ -1,6 +1,6 @@
 #include "discovery/link/mux/inf-link-mux.h"
 
-/* Everything that a peer may send once a link is up. The first byte says which side dialled and in
+/* Everything that a peer may send once a link is up. The first byte says which side dialed and in
  * what portions the rest arrives. The driver takes and answers whatever comes, as the real one
  * does, and the bounds that it relies on are checked. */
 

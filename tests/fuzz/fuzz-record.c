@@ -9,7 +9,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   static InfGrid *grid;
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
-  InfRecordNeighbour neighbours[INF_RECORD_MAX_NEIGHBOURS];
+  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBOrS];
 
   if (!grid)
     grid = fuzz_grid ();
@@ -23,10 +23,10 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   guint n_addresses = inf_record_get_addresses (record, addresses);
   for (guint i = 0; i < n_addresses; i++)
     g_free (inf_address_to_text (&addresses[i]));
-  guint n_neighbours = inf_record_get_neighbours (record, neighbours);
-  for (guint i = 0; i < n_neighbours; i++)
-    g_assert (neighbours[i].loss_permille <= 1000
-              || neighbours[i].loss_permille == INF_LOSS_UNKNOWN);
+  guint n_neighbors = inf_record_get_neighbors (record, neighbors);
+  for (guint i = 0; i < n_neighbors; i++)
+    g_assert (neighbors[i].loss_permille <= 1000
+              || neighbors[i].loss_permille == INF_LOSS_UNKNOWN);
   g_assert (info->coordinate.error >= 0 && info->coordinate.error <= 1);
   inf_record_has_expired (record, FUZZ_NOW_UNIX_US);
   inf_record_verify (record);

@@ -8,8 +8,8 @@
 #include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
 #include "discovery/gossip/message/inf-record.h"
-#include "discovery/gossip/swim/inf-rumour-queue.h"
-#include "discovery/identity/inf-enrolment.h"
+#include "discovery/gossip/swim/inf-rumor-queue.h"
+#include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-order.h"
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/table/inf-dht-codec.h"
@@ -49,8 +49,8 @@ make_record (guint8 number)
   g_autoptr (InfKeypair) keypair = fuzz_keypair (number);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
-  g_autoptr (GArray) neighbours = g_array_new (FALSE, FALSE, sizeof (InfNeighbour));
-  const InfNeighbour neighbour = { .id = *inf_keypair_get_peer_id (keypair), .rtt_us = 300 };
+  g_autoptr (GArray) neighbors = g_array_new (FALSE, FALSE, sizeof (InfNeighbor));
+  const InfNeighbor neighbor = { .id = *inf_keypair_get_peer_id (keypair), .rtt_us = 300 };
   const InfCoordinate coordinate = { .x_us = 900, .y_us = -70, .height_us = 80, .error = 0.2f };
   const InfAddress addresses[] = {
     { .ip = { [10] = 0xff, [11] = 0xff, 192, 0, 2, number }, .port = 7848 },
@@ -58,7 +58,7 @@ make_record (guint8 number)
   };
   const char *offers[] = { "taskadd", "taskmult", NULL };
 
-  g_array_append_val (neighbours, neighbour);
+  g_array_append_val (neighbors, neighbor);
   capacity->cores = 4;
   capacity->memory_bytes = G_GUINT64_CONSTANT (1) << 33;
   capacity->slots_total = 4;
@@ -79,7 +79,7 @@ make_record (guint8 number)
     .port = 7848,
     .addresses = addresses,
     .n_addresses = G_N_ELEMENTS (addresses),
-    .neighbours = neighbours,
+    .neighbors = neighbors,
     .capacity = capacity,
   };
   g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
@@ -202,7 +202,7 @@ write_news (void)
     .records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
     .revocations = g_bytes_ref (inf_revocations_get_bytes (revocations)),
   };
-  guint8 briefs[33] = { INF_RUMOUR_BRIEFS, 9, 8, 7 };
+  guint8 briefs[33] = { INF_RUMOr_BRIEFS, 9, 8, 7 };
 
   g_ptr_array_add (probe.records, g_bytes_new (briefs, sizeof briefs));
   g_autoptr (GBytes) probe_bytes = inf_probe_encode (&probe);
@@ -229,19 +229,19 @@ write_identity (void)
 
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
   inf_invite_book_create (book, secret, FUZZ_NOW_UNIX_US, &once, NULL);
-  g_autoptr (GBytes) request = inf_enrolment_request_new (joiner, invite, "joiner", NULL);
+  g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "joiner", NULL);
   g_autoptr (GBytes) reply
-      = inf_enrolment_answer (membership, book, request, FUZZ_NOW_UNIX_US, NULL);
+      = inf_enrollment_answer (membership, book, request, FUZZ_NOW_UNIX_US, NULL);
   write_seed ("certificate", "certificate", inf_certificate_get_bytes (certificate));
   write_seed ("certificate", "revocations", inf_revocations_get_bytes (revocations));
   write_seed ("gossip", "revocations", news);
   write_seed ("invite", "token", token_bytes);
-  write_seed ("enrolment", "request", request);
-  write_seed ("enrolment", "reply", reply);
+  write_seed ("enrollment", "request", request);
+  write_seed ("enrollment", "reply", reply);
 
   const InfGridOrder order = { INF_GRID_ORDER_INVITE, .n_uses = 30 };
   g_autoptr (GBytes) order_bytes = inf_grid_order_encode (&order);
-  write_seed ("enrolment", "order", order_bytes);
+  write_seed ("enrollment", "order", order_bytes);
 }
 
 static void

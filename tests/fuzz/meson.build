@@ -16,7 +16,7 @@ fuzz_targets = {
   'coordinate': gossip_dep,
   'daemon-command': grid_mpi_dep,
   'datagram': fuzz_grid_dep,
-  'enrolment': fuzz_grid_dep,
+  'enrollment': fuzz_grid_dep,
   'executable': grid_job_dep,
   'fetch-line': tasks_fetch_dep,
   'fetch-list': tasks_fetch_dep,

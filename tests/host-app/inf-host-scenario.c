@@ -119,10 +119,10 @@ inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
       = { "alder", "ash", "beech", "cedar", "elm", "fir", "hazel", "larch", "maple", "oak" };
   static const char *const states[] = { "alive", "alive", "alive", "alive", "suspect", "away" };
   GVariantBuilder peers;
-  GVariantBuilder neighbours;
+  GVariantBuilder neighbors;
 
   g_variant_builder_init (&peers, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_builder_init (&neighbours, G_VARIANT_TYPE ("a(sxi)"));
+  g_variant_builder_init (&neighbors, G_VARIANT_TYPE ("a(sxi)"));
   for (guint i = 0; i < n_peers; i++)
     {
       g_autofree char *id = g_strdup_printf ("peer%08u", i);
@@ -137,22 +137,22 @@ inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
           " 'memory-bytes': <@t %" G_GUINT64_FORMAT ">, 'slots-total': <@u 8>,"
           " 'slots-free': <@u %u>, 'price': <@t %u>, 'hosting': <%s>,"
           " 'rtt-us': <@x %" G_GINT64_FORMAT ">, 'heard-ms': <@x 200>, 'os': <'Debian 12'>,"
-          " 'neighbours': <[('%s', @x 400, @i 0)]>}",
+          " 'neighbors': <[('%s', @x 400, @i 0)]>}",
           id, name, states[i % G_N_ELEMENTS (states)], address, 4 + i % 3 * 4,
           (guint64)(8 << (i % 3)) << 30, i % 9, 500 + i % 5 * 250, i % 4 == 3 ? "false" : "true",
           i % 6 == 5 ? -1 : rtt_us, next);
 
       g_variant_builder_add_value (&peers, g_variant_new_parsed (text));
       if (i < 12)
-        g_variant_builder_add (&neighbours, "(sxi)", id, rtt_us, 0);
+        g_variant_builder_add (&neighbors, "(sxi)", id, rtt_us, 0);
     }
   g_variant_builder_add_value (
       &peers,
       g_variant_new_parsed ("{'id': <'birchid23456723456723456723'>, 'name': <'birch'>,"
                             " 'state': <'self'>, 'hosting': <true>, 'slots-total': <@u 8>,"
                             " 'slots-free': <@u 6>, 'price': <@t 1000>, 'os': <'Debian 12'>,"
-                            " 'memory-bytes': <@t 17179869184>, 'neighbours': <%@a(sxi)>}",
-                            g_variant_builder_end (&neighbours)));
+                            " 'memory-bytes': <@t 17179869184>, 'neighbors': <%@a(sxi)>}",
+                            g_variant_builder_end (&neighbors)));
   inf_desktop_node_answer (node, "Node1.ListPeers", g_variant_new ("(aa{sv})", &peers));
 }
 

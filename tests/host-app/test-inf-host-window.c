@@ -195,10 +195,10 @@ test_peers_are_listed_and_drawn (InfHostFixture *fixture, gconstpointer data)
       g_variant_new_parsed ("('peer00000003', {'name': <'cypress'>, 'state': <'dead'>})"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cypress"));
   g_assert_false (inf_gui_test_shows (fixture->root, "cedar"));
-  graph = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, "Neighbours");
+  graph = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, "Neighbors");
   gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (graph), TRUE);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The nearer, the shorter the round trip."));
-  inf_host_fixture_shoot (fixture, "neighbours");
+  inf_host_fixture_shoot (fixture, "neighbors");
 }
 
 static void

@@ -276,7 +276,7 @@ test_junk_gets_no_answer (void)
 static void
 test_nobody_logs_in_without_a_certificate (void)
 {
-  static const char *const users[] = { "enrol", "root", "", "infinity", "aaaaaaaa" };
+  static const char *const users[] = { "enroll", "root", "", "infinity", "aaaaaaaa" };
   g_autoptr (Grid) grid = start_founded (2);
   g_autofree char *program = stranger_program ();
   g_autofree char *address = inf_lab_dup_host_address (grid->lab, "oak");

@@ -97,7 +97,7 @@ add_tests (void)
     return;
   g_test_add_func ("/outage/cancelled", test_a_cancel_does_not_wait);
   g_test_add_func ("/outage/restarted", test_a_restarted_host_is_not_waited_for);
-  g_test_add_func ("/outage/slow-neighbour", test_a_host_waits_while_files_move_elsewhere);
+  g_test_add_func ("/outage/slow-neighbor", test_a_host_waits_while_files_move_elsewhere);
 }
 
 int

@@ -22,7 +22,7 @@ is_filled (Grid *grid, const char *host)
       for (guint j = 0; j < G_N_ELEMENTS (numbers); j++)
         if (json_object_get_int_member (peer, numbers[j]) <= 0)
           return FALSE;
-      if (json_array_get_length (json_object_get_array_member (peer, "neighbours")) == 0)
+      if (json_array_get_length (json_object_get_array_member (peer, "neighbors")) == 0)
         return FALSE;
       if (!g_str_equal (grid_host (grid, i), host)
           && (json_object_get_int_member (peer, "rtt-us") <= 0

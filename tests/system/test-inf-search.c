@@ -202,7 +202,7 @@ test_only_what_is_shared (void)
   await_gone (grid, "elm", shared, "oak");
 }
 
-/* A long name is found, and so is a file whose name would colour a terminal,
+/* A long name is found, and so is a file whose name would color a terminal,
  * which it does nowhere. */
 static void
 test_names_that_are_none (void)

@@ -32,5 +32,5 @@ task_names = []
 foreach program : task_programs
   task_names += program.name()
 endforeach
-test('task-catalogue', python, args: [files('test-task-catalogue.py'), meson.project_source_root(), task_names],
+test('task-catalog', python, args: [files('test-task-catalog.py'), meson.project_source_root(), task_names],
   suite: 'mpi', env: test_env, depends: [task_programs, task_forms], timeout: 120)

@@ -469,7 +469,7 @@ inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
  * inf_log_lines_dup_attributes:
  * @row: the number of a row that is kept
  *
- * Returns: (transfer full): the colours and effects that the program gave its text
+ * Returns: (transfer full): the colors and effects that the program gave its text
  */
 PangoAttrList *
 inf_log_lines_dup_attributes (InfLogLines *self, guint64 row)

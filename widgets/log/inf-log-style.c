@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Select Graphic Rendition (ECMA-48, 8.3.117), with xterm's 256 and direct colours. Nothing here
+/* Select Graphic Rendition (ECMA-48, 8.3.117), with xterm's 256 and direct colors. Nothing here
  * blinks or hides text. */
 
 #define IS_SET 0x1000000u /* with 0xRRGGBB */
@@ -17,13 +17,13 @@ enum
 };
 
 static guint32
-make_colour (guint red, guint green, guint blue)
+make_color (guint red, guint green, guint blue)
 {
   return IS_SET | MIN (red, 255) << 16 | MIN (green, 255) << 8 | MIN (blue, 255);
 }
 
 static guint32
-look_up_colour (guint index)
+look_up_color (guint index)
 {
   /* of middle brightness, to be read on light and on dark */
   static const guint32 named[]
@@ -31,14 +31,14 @@ look_up_colour (guint index)
   static const guint levels[] = { 0, 95, 135, 175, 215, 255 };
 
   if (index == 8)
-    return make_colour (128, 128, 128);
+    return make_color (128, 128, 128);
   if (index < 16)
     return IS_SET | named[index % 8];
   if (index < 232)
-    return make_colour (levels[(index - 16) / 36], levels[(index - 16) / 6 % 6],
+    return make_color (levels[(index - 16) / 36], levels[(index - 16) / 6 % 6],
                         levels[(index - 16) % 6]);
   guint grey = 8 + 10 * (index - 232);
-  return make_colour (grey, grey, grey);
+  return make_color (grey, grey, grey);
 }
 
 /* Of parameters that have parts, as "4:3", the first counts. */
@@ -53,15 +53,15 @@ take_number (const char **parameters)
 }
 
 static guint32
-take_colour (const char **parameters)
+take_color (const char **parameters)
 {
   guint kind = take_number (parameters);
 
   if (kind != 2)
-    return kind == 5 ? look_up_colour (take_number (parameters)) : 0;
+    return kind == 5 ? look_up_color (take_number (parameters)) : 0;
   guint red = take_number (parameters);
   guint green = take_number (parameters);
-  return make_colour (red, green, take_number (parameters));
+  return make_color (red, green, take_number (parameters));
 }
 
 /**
@@ -76,7 +76,7 @@ inf_log_style_change (InfLogStyle *style, const char *parameters)
   do
     {
       guint code = take_number (&parameters);
-      guint32 *colour = code / 10 == 3 || code / 10 == 9 ? &style->foreground : &style->background;
+      guint32 *color = code / 10 == 3 || code / 10 == 9 ? &style->foreground : &style->background;
 
       if (code == 0)
         *style = (InfLogStyle){ 0 };
@@ -87,28 +87,28 @@ inf_log_style_change (InfLogStyle *style, const char *parameters)
       else if (code == 23 || code == 24)
         style->effects &= ~(1u << (code - 20));
       else if (code == 38 || code == 48)
-        *colour = take_colour (&parameters);
+        *color = take_color (&parameters);
       else if (code == 39 || code == 49)
-        *colour = 0;
+        *color = 0;
       else if (code >= 30 && code < 50)
-        *colour = look_up_colour (code % 10);
+        *color = look_up_color (code % 10);
       else if (code >= 90 && code < 110 && code % 10 < 8)
-        *colour = look_up_colour (8 + code % 10);
+        *color = look_up_color (8 + code % 10);
     }
   while (*parameters);
 }
 
 static guint16
-get_channel (guint32 colour, guint index)
+get_channel (guint32 color, guint index)
 {
-  return (guint16)((colour >> (16 - 8 * index) & 0xFF) * 0x101);
+  return (guint16)((color >> (16 - 8 * index) & 0xFF) * 0x101);
 }
 
 /* The program does not know whether the window is light or dark. */
 static guint32
 choose_foreground (const InfLogStyle *style)
 {
-  guint32 black = make_colour (0, 0, 0), white = make_colour (255, 255, 255);
+  guint32 black = make_color (0, 0, 0), white = make_color (255, 255, 255);
 
   if (!style->background)
     return style->foreground == black || style->foreground == white ? 0 : style->foreground;

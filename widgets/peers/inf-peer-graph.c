@@ -22,8 +22,8 @@ typedef struct
 /**
  * InfPeerGraph:
  *
- * This computer in the middle, its neighbours around it, nearer the shorter the round trip, and who
- * of them is a neighbour of whom. It is laid out at most once a second, and drawn only then.
+ * This computer in the middle, its neighbors around it, nearer the shorter the round trip, and who
+ * of them is a neighbor of whom. It is laid out at most once a second, and drawn only then.
  */
 struct _InfPeerGraph
 {
@@ -65,7 +65,7 @@ static void
 collect (InfPeerGraph *self)
 {
   InfPeerItem *middle = inf_peer_list_get_self (self->list);
-  GVariant *neighbours = middle ? inf_peer_item_get_facts (middle)->neighbours : NULL;
+  GVariant *neighbors = middle ? inf_peer_item_get_facts (middle)->neighbors : NULL;
   GVariantIter iter;
   const char *id;
   gint64 rtt_us;
@@ -74,9 +74,9 @@ collect (InfPeerGraph *self)
   if (!middle)
     return;
   add_node (self, middle, -1);
-  if (!neighbours)
+  if (!neighbors)
     return;
-  g_variant_iter_init (&iter, neighbours);
+  g_variant_iter_init (&iter, neighbors);
   while (self->n_nodes <= MAX_PEERS && g_variant_iter_next (&iter, "(&sxi)", &id, &rtt_us, NULL))
     {
       InfPeerItem *item = inf_peer_list_find (self->list, id);
@@ -103,11 +103,11 @@ place (InfPeerGraph *self)
 static void
 summarize (InfPeerGraph *self)
 {
-  guint n_neighbours = self->n_nodes ? self->n_nodes - 1 : 0;
+  guint n_neighbors = self->n_nodes ? self->n_nodes - 1 : 0;
   g_autoptr (GString) summary = g_string_new (NULL);
 
-  g_string_append_printf (summary, ngettext ("%u neighbour", "%u neighbours", n_neighbours),
-                          n_neighbours);
+  g_string_append_printf (summary, ngettext ("%u neighbor", "%u neighbors", n_neighbors),
+                          n_neighbors);
   for (guint i = 1; i < self->n_nodes; i++)
     {
       g_autofree char *trip = inf_phrase_round_trip (self->nodes[i].rtt_us);
@@ -150,17 +150,17 @@ draw_line (InfPeerGraph *self, cairo_t *cr, guint from, guint to)
   cairo_line_to (cr, b.x, b.y);
 }
 
-/* Lines between neighbours of this computer that are neighbours of each other. */
+/* Lines between neighbors of this computer that are neighbors of each other. */
 static void
 draw_friends (InfPeerGraph *self, cairo_t *cr, guint index)
 {
-  GVariant *neighbours = inf_peer_item_get_facts (self->nodes[index].item)->neighbours;
+  GVariant *neighbors = inf_peer_item_get_facts (self->nodes[index].item)->neighbors;
   GVariantIter iter;
   const char *id;
 
-  if (!neighbours)
+  if (!neighbors)
     return;
-  g_variant_iter_init (&iter, neighbours);
+  g_variant_iter_init (&iter, neighbors);
   while (g_variant_iter_next (&iter, "(&sxi)", &id, NULL, NULL))
     for (guint i = 1; i < self->n_nodes; i++)
       if (i != index && g_str_equal (inf_peer_item_get_facts (self->nodes[i].item)->id, id))
@@ -298,7 +298,7 @@ static void
 inf_peer_graph_init (InfPeerGraph *self)
 {
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Drawing of this computer’s neighbours"), -1);
+                                  _ ("Drawing of this computer’s neighbors"), -1);
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
   gtk_widget_set_overflow (GTK_WIDGET (self), GTK_OVERFLOW_HIDDEN);
 }

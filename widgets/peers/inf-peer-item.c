@@ -37,7 +37,7 @@ inf_peer_item_finalize (GObject *object)
   g_free (self->facts.state);
   g_free (self->facts.address);
   g_free (self->facts.os);
-  g_clear_pointer (&self->facts.neighbours, g_variant_unref);
+  g_clear_pointer (&self->facts.neighbors, g_variant_unref);
   g_free (self->folded);
   G_OBJECT_CLASS (inf_peer_item_parent_class)->finalize (object);
 }
@@ -130,7 +130,7 @@ void
 inf_peer_item_update (InfPeerItem *self, GVariant *peer)
 {
   InfPeerFacts *facts = &self->facts;
-  GVariant *neighbours = g_variant_lookup_value (peer, "neighbours", G_VARIANT_TYPE ("a(sxi)"));
+  GVariant *neighbors = g_variant_lookup_value (peer, "neighbors", G_VARIANT_TYPE ("a(sxi)"));
   gboolean is_renamed = FALSE;
 
   is_renamed |= take_text (&facts->id, peer, "id");
@@ -139,10 +139,10 @@ inf_peer_item_update (InfPeerItem *self, GVariant *peer)
   is_renamed |= take_text (&facts->os, peer, "os");
   take_text (&facts->state, peer, "state");
   take_numbers (facts, peer);
-  if (neighbours)
+  if (neighbors)
     {
-      g_clear_pointer (&facts->neighbours, g_variant_unref);
-      facts->neighbours = neighbours;
+      g_clear_pointer (&facts->neighbors, g_variant_unref);
+      facts->neighbors = neighbors;
     }
   if (is_renamed || !self->folded)
     {

@@ -29,7 +29,7 @@ typedef struct
   gint64 rtt_us;
   gint64 heard_ms;
   gboolean is_hosting;
-  GVariant *neighbours; /* (nullable): a(sxi) */
+  GVariant *neighbors; /* (nullable): a(sxi) */
 } InfPeerFacts;
 
 #define INF_TYPE_PEER_ITEM (inf_peer_item_get_type ())

@@ -11,7 +11,7 @@
  * InfPeersPage:
  *
  * The computers of the grid: a list with search that is sorted by its titles, or a drawing of the
- * neighbours. Only the rows in sight follow their peers.
+ * neighbors. Only the rows in sight follow their peers.
  */
 struct _InfPeersPage
 {

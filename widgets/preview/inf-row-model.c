@@ -56,7 +56,7 @@ inf_row_model_get_n_items (GListModel *model)
   return inf_row_index_get_n_rows (INF_ROW_MODEL (model)->index);
 }
 
-/* Neighbours are asked for one after the other. Returns: how many bytes there are from @offset on
+/* Neighbors are asked for one after the other. Returns: how many bytes there are from @offset on
  */
 static gsize
 look_at (InfRowModel *self, guint64 offset, const guint8 **ret_bytes)

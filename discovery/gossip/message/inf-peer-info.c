@@ -45,7 +45,7 @@ inf_peer_info_new (void)
   info->open_mpi_version = g_strdup ("");
   info->protocols = *inf_protocols_get_own ();
   info->offers = g_new0 (char *, 1);
-  info->neighbours = g_array_new (FALSE, FALSE, sizeof (InfNeighbour));
+  info->neighbors = g_array_new (FALSE, FALSE, sizeof (InfNeighbor));
   info->loss_permille = INF_LOSS_UNKNOWN;
   return info;
 }
@@ -70,7 +70,7 @@ inf_peer_info_copy (const InfPeerInfo *info)
   copy->os = g_strdup (info->os);
   copy->open_mpi_version = g_strdup (info->open_mpi_version);
   copy->offers = g_strdupv (info->offers);
-  copy->neighbours = g_array_copy (info->neighbours);
+  copy->neighbors = g_array_copy (info->neighbors);
   return copy;
 }
 
@@ -94,6 +94,6 @@ inf_peer_info_unref (InfPeerInfo *info)
   g_free (info->os);
   g_free (info->open_mpi_version);
   g_strfreev (info->offers);
-  g_array_unref (info->neighbours);
+  g_array_unref (info->neighbors);
   g_free (info);
 }

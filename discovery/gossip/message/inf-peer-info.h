@@ -61,7 +61,7 @@ typedef enum
 #define INF_LOSS_UNKNOWN G_MAXUINT16
 
 /**
- * InfNeighbour:
+ * InfNeighbor:
  * @id: a peer that the subject exchanges traffic with
  * @rtt_us: the round-trip time that the subject measured
  * @loss_permille: how many of a thousand probes got no answer, or %INF_LOSS_UNKNOWN
@@ -71,7 +71,7 @@ typedef struct
   InfPeerId id;
   guint rtt_us;
   guint16 loss_permille;
-} InfNeighbour;
+} InfNeighbor;
 
 /**
  * InfPeerInfo:
@@ -110,7 +110,7 @@ typedef struct
  * @internet: whom on the internet jobs can reach there
  * @can_share_folder: whether a job there can have one /job with its other hosts
  * @offers: (array zero-terminated=1): names of programs that are installed there
- * @neighbours: (element-type InfNeighbour): whom it exchanges probes with, nearest first
+ * @neighbors: (element-type InfNeighbor): whom it exchanges probes with, nearest first
  * @rtt_us: the round-trip time measured from here, 0 while unknown
  * @loss_permille: how many of a thousand probes from here it does not answer, or
  *   %INF_LOSS_UNKNOWN
@@ -154,7 +154,7 @@ typedef struct
   InfPeerInternet internet;
   gboolean can_share_folder;
   char **offers;
-  GArray *neighbours;
+  GArray *neighbors;
   guint rtt_us;
   guint16 loss_permille;
   gint64 last_heard_us;

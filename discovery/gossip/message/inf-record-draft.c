@@ -45,26 +45,26 @@ offers_to_variant (char **offers)
 }
 
 static GVariant *
-neighbours_to_variant (GArray *neighbours)
+neighbors_to_variant (GArray *neighbors)
 {
-  guint8 data[INF_RECORD_MAX_NEIGHBOURS * INF_RECORD_NEIGHBOUR_SIZE_BYTES];
-  guint n = neighbours ? MIN (neighbours->len, INF_RECORD_MAX_NEIGHBOURS) : 0;
+  guint8 data[INF_RECORD_MAX_NEIGHBOrS * INF_RECORD_NEIGHBOr_SIZE_BYTES];
+  guint n = neighbors ? MIN (neighbors->len, INF_RECORD_MAX_NEIGHBOrS) : 0;
 
   for (guint i = 0; i < n; i++)
     {
-      const InfNeighbour *neighbour = &g_array_index (neighbours, InfNeighbour, i);
-      guint8 *entry = data + i * INF_RECORD_NEIGHBOUR_SIZE_BYTES;
-      guint64 hint = GUINT64_TO_LE (inf_peer_hint (&neighbour->id));
-      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbour->rtt_us, INF_RECORD_NEIGHBOUR_MAX_RTT_US));
-      guint loss = (neighbour->loss_permille + INF_RECORD_LOSS_STEP_PERMILLE / 2)
+      const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
+      guint8 *entry = data + i * INF_RECORD_NEIGHBOr_SIZE_BYTES;
+      guint64 hint = GUINT64_TO_LE (inf_peer_hint (&neighbor->id));
+      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_RECORD_NEIGHBOr_MAX_RTT_US));
+      guint loss = (neighbor->loss_permille + INF_RECORD_LOSS_STEP_PERMILLE / 2)
                    / INF_RECORD_LOSS_STEP_PERMILLE;
       memcpy (entry, &hint, 8);
       memcpy (entry + 8, &rtt_us, 3);
-      entry[11] = neighbour->loss_permille == INF_LOSS_UNKNOWN
+      entry[11] = neighbor->loss_permille == INF_LOSS_UNKNOWN
                       ? INF_RECORD_LOSS_UNKNOWN
                       : (guint8)MIN (loss, INF_RECORD_LOSS_MAX);
     }
-  return inf_wire_variant_from_data (data, n * INF_RECORD_NEIGHBOUR_SIZE_BYTES);
+  return inf_wire_variant_from_data (data, n * INF_RECORD_NEIGHBOr_SIZE_BYTES);
 }
 
 static GVariant *
@@ -166,7 +166,7 @@ inf_record_new (const InfKeypair *keypair, const InfGrid *grid, const InfRecordD
       capacity->load_milli, MIN (capacity->slots_total, G_MAXUINT16),
       MIN (capacity->slots_free, G_MAXUINT16), draft->port, flags_of (draft),
       inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), arch, os, open_mpi,
-      offers_to_variant (capacity->offers), neighbours_to_variant (draft->neighbours),
+      offers_to_variant (capacity->offers), neighbors_to_variant (draft->neighbors),
       addresses_to_variant (draft->addresses, draft->n_addresses), extensions_to_variant (draft));
   g_autoptr (GBytes) bytes = inf_signed_new (INF_KIND_RECORD, INF_RECORD_CONTEXT, keypair, body);
   InfRecord *record = inf_record_from_bytes (bytes, grid, NULL);

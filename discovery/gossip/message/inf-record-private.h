@@ -30,7 +30,7 @@ typedef enum
   INF_RECORD_FIELD_OS,
   INF_RECORD_FIELD_OPEN_MPI,
   INF_RECORD_FIELD_OFFERS,
-  INF_RECORD_FIELD_NEIGHBOURS,
+  INF_RECORD_FIELD_NEIGHBOrS,
   INF_RECORD_FIELD_ADDRESSES,
   INF_RECORD_FIELD_EXTENSIONS,
 } InfRecordField;
@@ -51,10 +51,10 @@ typedef enum
 #define INF_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
 #define INF_RECORD_EXTENSION_VERSION 6    /* of the release: digits and dots */
 
-/* A neighbour: 8 bytes of hint, 3 of microseconds, 1 of loss in steps of 4 permille. All numbers
+/* A neighbor: 8 bytes of hint, 3 of microseconds, 1 of loss in steps of 4 permille. All numbers
  * are little-endian. */
-#define INF_RECORD_NEIGHBOUR_SIZE_BYTES 12
-#define INF_RECORD_NEIGHBOUR_MAX_RTT_US 0xffffff
+#define INF_RECORD_NEIGHBOr_SIZE_BYTES 12
+#define INF_RECORD_NEIGHBOr_MAX_RTT_US 0xffffff
 #define INF_RECORD_LOSS_STEP_PERMILLE 4
 #define INF_RECORD_LOSS_MAX 250
 #define INF_RECORD_LOSS_UNKNOWN 255

@@ -401,26 +401,26 @@ inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RE
 }
 
 /**
- * inf_record_get_neighbours:
- * @ret_neighbours: (out): whom its subject exchanges traffic with, nearest first
+ * inf_record_get_neighbors:
+ * @ret_neighbors: (out): whom its subject exchanges traffic with, nearest first
  *
  * Returns: how many there are
  */
 guint
-inf_record_get_neighbours (const InfRecord *record,
-                           InfRecordNeighbour ret_neighbours[INF_RECORD_MAX_NEIGHBOURS])
+inf_record_get_neighbors (const InfRecord *record,
+                           InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBOrS])
 {
-  g_autoptr (GVariant) list = read_field (record, INF_RECORD_FIELD_NEIGHBOURS);
+  g_autoptr (GVariant) list = read_field (record, INF_RECORD_FIELD_NEIGHBOrS);
   gsize size;
   const guint8 *data = g_variant_get_fixed_array (list, &size, 1);
-  guint n = (guint)MIN (size / INF_RECORD_NEIGHBOUR_SIZE_BYTES, INF_RECORD_MAX_NEIGHBOURS);
+  guint n = (guint)MIN (size / INF_RECORD_NEIGHBOr_SIZE_BYTES, INF_RECORD_MAX_NEIGHBOrS);
 
-  for (guint i = 0; i < n; i++, data += INF_RECORD_NEIGHBOUR_SIZE_BYTES)
+  for (guint i = 0; i < n; i++, data += INF_RECORD_NEIGHBOr_SIZE_BYTES)
     {
       guint loss = MIN (data[11], INF_RECORD_LOSS_MAX) * INF_RECORD_LOSS_STEP_PERMILLE;
       guint64 hint;
       memcpy (&hint, data, sizeof hint);
-      ret_neighbours[i] = (InfRecordNeighbour){
+      ret_neighbors[i] = (InfRecordNeighbor){
         .hint = GUINT64_FROM_LE (hint),
         .rtt_us = data[8] | (guint)data[9] << 8 | (guint)data[10] << 16,
         .loss_permille = data[11] == INF_RECORD_LOSS_UNKNOWN ? INF_LOSS_UNKNOWN : (guint16)loss,
@@ -438,7 +438,7 @@ take_string (char **field, GVariant *body, guint index)
 
 /**
  * inf_record_fill_info:
- * @info: where all that it says is written, but for addresses and neighbours; the rest is left
+ * @info: where all that it says is written, but for addresses and neighbors; the rest is left
  *   alone
  */
 void

@@ -11,7 +11,7 @@
 #define INF_RECORD_MAX_SIZE_BYTES 720
 #define INF_RECORD_MAX_ADDRESSES 6
 #define INF_RECORD_MAX_TARGETS (INF_RECORD_MAX_ADDRESSES + 1)
-#define INF_RECORD_MAX_NEIGHBOURS 8
+#define INF_RECORD_MAX_NEIGHBOrS 8
 #define INF_RECORD_MAX_LIFETIME_S (7 * 24 * 3600)
 #define INF_RECORD_DEFAULT_LIFETIME_S (24 * 3600)
 
@@ -31,8 +31,8 @@
  * @observed_address: (nullable): how others see it, where that is none of @addresses
  * @coordinate: (nullable): where it is in the network
  * @supernode: whether it keeps a registry for others
- * @neighbours: (element-type InfNeighbour) (nullable): nearest first; at most
- *   %INF_RECORD_MAX_NEIGHBOURS count
+ * @neighbors: (element-type InfNeighbor) (nullable): nearest first; at most
+ *   %INF_RECORD_MAX_NEIGHBOrS count
  * @capacity: the rest of what it says about itself
  *
  * What a node is about to sign about itself.
@@ -52,13 +52,13 @@ typedef struct
   const InfAddress *observed_address;
   const InfCoordinate *coordinate;
   InfSupernode supernode;
-  GArray *neighbours;
+  GArray *neighbors;
   const InfPeerInfo *capacity;
 } InfRecordDraft;
 
 /**
- * InfRecordNeighbour:
- * @hint: the beginning of a neighbour's id
+ * InfRecordNeighbor:
+ * @hint: the beginning of a neighbor's id
  * @rtt_us: the round-trip time that the record's subject measured to it
  * @loss_permille: how many of a thousand of the subject's probes it did not answer, or
  *   %INF_LOSS_UNKNOWN
@@ -68,7 +68,7 @@ typedef struct
   guint64 hint;
   guint rtt_us;
   guint16 loss_permille;
-} InfRecordNeighbour;
+} InfRecordNeighbor;
 
 /**
  * InfRecord:
@@ -102,8 +102,8 @@ guint inf_record_get_addresses (const InfRecord *record,
                                 InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSES]);
 guint inf_record_get_targets (const InfRecord *record,
                               InfAddress ret_addresses[INF_RECORD_MAX_TARGETS]);
-guint inf_record_get_neighbours (const InfRecord *record,
-                                 InfRecordNeighbour ret_neighbours[INF_RECORD_MAX_NEIGHBOURS]);
+guint inf_record_get_neighbors (const InfRecord *record,
+                                 InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBOrS]);
 const InfPeerInfo *inf_record_get_info (InfRecord *record);
 void inf_record_fill_info (const InfRecord *record, InfPeerInfo *info);
 

@@ -467,7 +467,7 @@ read_record (InfRecord *record, const InfRoster *roster)
 
 /**
  * inf_peer_to_info:
- * @roster: the roster it is in, for its neighbours' ids
+ * @roster: the roster it is in, for its neighbors' ids
  *
  * Returns: (transfer full): all that is known of it
  */
@@ -476,8 +476,8 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 {
   InfPeerInfo *info = read_record (peer->record, roster);
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfRecordNeighbour neighbours[INF_RECORD_MAX_NEIGHBOURS];
-  guint n_neighbours = inf_record_get_neighbours (peer->record, neighbours);
+  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBOrS];
+  guint n_neighbors = inf_record_get_neighbors (peer->record, neighbors);
 
   info->certificate = inf_certificate_ref (peer->certificate);
   g_free (info->name);
@@ -489,15 +489,15 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   info->rtt_us = contact->rtt.smoothed_us;
   info->loss_permille = contact->n_pings > 0 ? contact->loss_permille : INF_LOSS_UNKNOWN;
   info->last_heard_us = contact->last_heard_us;
-  for (guint i = 0; i < n_neighbours; i++)
+  for (guint i = 0; i < n_neighbors; i++)
     {
-      const InfPeer *neighbour = inf_roster_find (roster, neighbours[i].hint);
-      if (!neighbour)
+      const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);
+      if (!neighbor)
         continue;
-      InfNeighbour entry = { .id = *inf_record_get_peer_id (neighbour->record),
-                             .rtt_us = neighbours[i].rtt_us,
-                             .loss_permille = neighbours[i].loss_permille };
-      g_array_append_val (info->neighbours, entry);
+      InfNeighbor entry = { .id = *inf_record_get_peer_id (neighbor->record),
+                             .rtt_us = neighbors[i].rtt_us,
+                             .loss_permille = neighbors[i].loss_permille };
+      g_array_append_val (info->neighbors, entry);
     }
   return info;
 }

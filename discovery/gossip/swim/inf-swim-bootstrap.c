@@ -11,7 +11,7 @@
 #define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define MAX_GAP_US (30 * INF_SWIM_SECOND_US)
 
-/* Of those who hear a multicast, about so many answer: the others come to know by rumour. */
+/* Of those who hear a multicast, about so many answer: the others come to know by rumor. */
 #define N_ANSWERS 16
 
 /* Where more than this many are known, each calls out more seldom. */

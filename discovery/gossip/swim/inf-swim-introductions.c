@@ -105,9 +105,9 @@ spread_revocations (InfSwim *swim, gint64 now_us)
   GBytes *bytes = inf_revocations_get_bytes (revocations);
   if (g_bytes_get_size (bytes) <= INF_PROBE_MAX_REVOCATIONS_BYTES)
     {
-      const InfRumour rumour
-          = { .class = INF_RUMOUR_REVOCATIONS, .full = bytes, .is_urgent = TRUE };
-      inf_swim_tell (swim, &rumour, now_us);
+      const InfRumor rumor
+          = { .class = INF_RUMOr_REVOCATIONS, .full = bytes, .is_urgent = TRUE };
+      inf_swim_tell (swim, &rumor, now_us);
       return;
     }
   guint n_peers = inf_swim_choose_live (swim, 0, G_N_ELEMENTS (peers), peers);

@@ -294,7 +294,7 @@ forget_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
   inf_swim_drop_probe (swim, peer->hint);
   inf_swim_forget_suspect (swim, peer->hint);
   inf_swim_forget_heartbeat (swim, peer->hint);
-  inf_rumour_queue_forget (swim->rumours, peer->hint);
+  inf_rumor_queue_forget (swim->rumors, peer->hint);
   inf_roster_remove (swim->roster, peer);
 }
 

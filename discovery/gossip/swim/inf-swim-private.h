@@ -5,7 +5,7 @@
 #include "discovery/gossip/message/inf-heartbeat.h"
 #include "discovery/gossip/swim/inf-local-health.h"
 #include "discovery/gossip/swim/inf-observed.h"
-#include "discovery/gossip/swim/inf-rumour-queue.h"
+#include "discovery/gossip/swim/inf-rumor-queue.h"
 #include "discovery/gossip/swim/inf-suspicion.h"
 #include "discovery/gossip/swim/inf-swim.h"
 #include "discovery/gossip/swim/inf-want-list.h"
@@ -53,7 +53,7 @@ typedef struct
 /* Each of these is defined in the one file that may touch it. */
 typedef struct _InfSwimProbing InfSwimProbing;
 typedef struct _InfSwimSuspicion InfSwimSuspicion;
-typedef struct _InfSwimDefence InfSwimDefence;
+typedef struct _InfSwimDefense InfSwimDefense;
 typedef struct _InfSwimSpread InfSwimSpread;
 typedef struct _InfSwimSync InfSwimSync;
 typedef struct _InfSwimSeeds InfSwimSeeds;
@@ -69,12 +69,12 @@ struct _InfSwim
   GQueue actions;
   InfEvidence *evidence;
   InfRoster *roster;
-  InfRumourQueue *rumours;
+  InfRumorQueue *rumors;
   InfLocalHealth health;
   gboolean has_links;
 
-  /* inf-swim-neighbours.c */
-  GArray *neighbours; /* InfNeighbour; who was chosen last, NULL before */
+  /* inf-swim-neighbors.c */
+  GArray *neighbors; /* InfNeighbor; who was chosen last, NULL before */
 
   /* inf-swim-relays.c */
   GArray *relays;
@@ -90,7 +90,7 @@ struct _InfSwim
   InfSwimSelf self;
   InfSwimProbing *probing;
   InfSwimSuspicion *suspicion;
-  InfSwimDefence *defence;
+  InfSwimDefense *defense;
   InfSwimSpread *spread;
   InfSwimSync *sync;
   InfSwimSeeds *seeds;
@@ -140,10 +140,10 @@ void inf_swim_outdo (InfSwim *swim, guint32 incarnation, gint64 now_us);
 void inf_swim_publish_later (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_measured (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-neighbours.c */
+/* inf-swim-neighbors.c */
 void inf_swim_count_ping (InfPeer *peer, gboolean was_answered);
-GArray *inf_swim_choose_neighbours (InfSwim *swim, gint64 now_us);
-void inf_swim_review_neighbours (InfSwim *swim, gint64 now_us);
+GArray *inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us);
+void inf_swim_review_neighbors (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-place.c */
 GBytes *inf_swim_make_place (const InfSwim *swim, const InfPeer *recipient);
@@ -210,8 +210,8 @@ void inf_swim_excuse_suspects (InfSwim *swim, gint64 late_us);
 void inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us);
 void inf_swim_tick_suspects (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-defence.c */
-void inf_swim_init_defence (InfSwim *swim, gint64 now_us);
+/* inf-swim-defense.c */
+void inf_swim_init_defense (InfSwim *swim, gint64 now_us);
 void inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender,
                       gint64 now_us);
 void inf_swim_deny_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation, gint64 now_us);
@@ -219,7 +219,7 @@ void inf_swim_deny_death (InfSwim *swim, const InfPeer *sender, guint32 incarnat
 /* inf-swim-spread.c */
 void inf_swim_init_spread (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_spread_deadline_us (const InfSwim *swim);
-void inf_swim_tell (InfSwim *swim, const InfRumour *rumour, gint64 now_us);
+void inf_swim_tell (InfSwim *swim, const InfRumor *rumor, gint64 now_us);
 void inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency,
                            gint64 now_us);
 void inf_swim_tell_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes,

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* A record that nobody needs at once, since only the load or a neighbour changed, waits this long
+/* A record that nobody needs at once, since only the load or a neighbor changed, waits this long
  * since the one before; longer in a large grid, so that all of them together say no more than a
  * hundred times a second what everybody has to hear. */
 #define MINOR_GAP_US (10 * INF_SWIM_SECOND_US)
@@ -50,8 +50,8 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   InfAddress observed;
   gboolean is_observed = self && inf_swim_find_observed (swim, now_us, &observed);
 
-  g_array_unref (published->neighbours);
-  published->neighbours = inf_swim_choose_neighbours (swim, now_us);
+  g_array_unref (published->neighbors);
+  published->neighbors = inf_swim_choose_neighbors (swim, now_us);
   published->coordinate = inf_swim_get_coordinate (swim);
   const InfRecordDraft draft = {
     .incarnation = swim->self.incarnation,
@@ -67,7 +67,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
     .observed_address = is_observed ? &observed : NULL,
     .coordinate = &published->coordinate,
     .supernode = swim->self.supernode,
-    .neighbours = published->neighbours,
+    .neighbors = published->neighbors,
     .capacity = published,
   };
   g_autoptr (InfRecord) record

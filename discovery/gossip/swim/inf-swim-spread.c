@@ -81,18 +81,18 @@ make_brief (const InfPeer *peer)
 static void
 schedule_round (InfSwim *swim, gint64 now_us)
 {
-  gboolean is_behind = inf_rumour_queue_count_untold (swim->rumours) > MANY_UNTOLD;
+  gboolean is_behind = inf_rumor_queue_count_untold (swim->rumors) > MANY_UNTOLD;
   gint64 period_us = is_behind ? INF_SWIM_ROUND_US / 4 : INF_SWIM_ROUND_US;
 
-  swim->spread->next_round_us = inf_rumour_queue_count_urgent (swim->rumours) == 0
+  swim->spread->next_round_us = inf_rumor_queue_count_urgent (swim->rumors) == 0
                                     ? G_MAXINT64
                                     : MAX (now_us, swim->spread->last_round_us + period_us);
 }
 
 void
-inf_swim_tell (InfSwim *swim, const InfRumour *rumour, gint64 now_us)
+inf_swim_tell (InfSwim *swim, const InfRumor *rumor, gint64 now_us)
 {
-  inf_rumour_queue_put (swim->rumours, rumour);
+  inf_rumor_queue_put (swim->rumors, rumor);
   schedule_round (swim, now_us);
 }
 
@@ -116,8 +116,8 @@ void
 inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency, gint64 now_us)
 {
   g_autoptr (GBytes) brief = make_brief (peer);
-  const InfRumour rumour = {
-    .class = INF_RUMOUR_RECORDS,
+  const InfRumor rumor = {
+    .class = INF_RUMOr_RECORDS,
     .subject = peer->hint,
     .full = urgency == INF_SWIM_URGENT ? inf_record_get_bytes (peer->record) : NULL,
     .brief = brief,
@@ -125,22 +125,22 @@ inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency
   };
 
   note_change (swim, peer, now_us);
-  inf_swim_tell (swim, &rumour, now_us);
+  inf_swim_tell (swim, &rumor, now_us);
 }
 
 /* Passes on what @key, or @subject itself, says about how @subject is. */
 void
 inf_swim_tell_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes, gint64 now_us)
 {
-  const InfRumour rumour = {
-    .class = INF_RUMOUR_LIVENESS,
+  const InfRumor rumor = {
+    .class = INF_RUMOr_LIVENESS,
     .subject = subject,
     .key = key,
     .full = bytes,
     .is_urgent = TRUE,
   };
 
-  inf_swim_tell (swim, &rumour, now_us);
+  inf_swim_tell (swim, &rumor, now_us);
 }
 
 static GPtrArray *
@@ -175,7 +175,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
       if (probe->records->len == 0)
         g_ptr_array_add (probe->records, g_bytes_ref (inf_record_get_bytes (peer->record)));
       else if (briefs->len == 0)
-        g_byte_array_append (briefs, &(guint8){ INF_RUMOUR_BRIEFS }, 1);
+        g_byte_array_append (briefs, &(guint8){ INF_RUMOr_BRIEFS }, 1);
       if (briefs->len > 0)
         g_byte_array_append (briefs, g_bytes_get_data (brief, NULL), BRIEF_SIZE_BYTES);
     }
@@ -197,9 +197,9 @@ inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
       = PROBE_SIZE_BYTES + count_bytes (probe->liveness) + count_bytes (probe->records);
   if (used_bytes >= INF_PAYLOAD_MAX_SIZE_BYTES)
     return 0;
-  GPtrArray *lists[INF_RUMOUR_N_CLASSES] = { probe->liveness, revocations, probe->records };
+  GPtrArray *lists[INF_RUMOr_N_CLASSES] = { probe->liveness, revocations, probe->records };
   guint n_items
-      = inf_rumour_queue_take (swim->rumours, recipient->hint, inf_roster_count_live (swim->roster),
+      = inf_rumor_queue_take (swim->rumors, recipient->hint, inf_roster_count_live (swim->roster),
                                INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
   if (revocations->len > 0)
     probe->revocations = g_bytes_ref (g_ptr_array_index (revocations, 0));
@@ -274,7 +274,7 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
   if (now_us < swim->spread->next_round_us)
     return;
   swim->spread->last_round_us = now_us;
-  if (inf_rumour_queue_count_untold (swim->rumours) > 0)
+  if (inf_rumor_queue_count_untold (swim->rumors) > 0)
     {
       n_peers = inf_swim_choose_live (swim, 0, N_RANDOM, peers);
       n_rotation = N_ROTATION_FIRST;
@@ -314,7 +314,7 @@ inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe *pro
       GBytes *item = g_ptr_array_index (probe->records, i);
       gsize size;
       const guint8 *data = g_bytes_get_data (item, &size);
-      if (size > 0 && data[0] == INF_RUMOUR_BRIEFS)
+      if (size > 0 && data[0] == INF_RUMOr_BRIEFS)
         receive_briefs (swim, sender, data + 1, size - 1, now_us);
       else
         inf_swim_admit_news (swim, sender, item, now_us);

@@ -127,7 +127,7 @@ void
 inf_swim_forget_suspect (InfSwim *swim, guint64 hint)
 {
   if (g_hash_table_remove (swim->suspicion->suspects, &hint))
-    inf_rumour_queue_drop (swim->rumours, INF_RUMOUR_LIVENESS, hint);
+    inf_rumor_queue_drop (swim->rumors, INF_RUMOr_LIVENESS, hint);
 }
 
 static void

@@ -1,6 +1,6 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Anti-entropy: what rumours missed. Every probe carries a summary of eight bytes, and while all
+/* Anti-entropy: what rumors missed. Every probe carries a summary of eight bytes, and while all
  * agree that is all it costs. Where two differ for longer than news needs:
  *
  *   A ── buckets ──→ B    hashes of what A knows, by the first bits of the peers' hints
@@ -134,7 +134,7 @@ inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
   swim->sync->n_bulk_tries = 0;
 }
 
-/* Right after a change summaries differ anyway, and rumours bring most of it: what counts is
+/* Right after a change summaries differ anyway, and rumors bring most of it: what counts is
  * whether they still do after a while. */
 void
 inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary, gint64 now_us)

@@ -11,11 +11,11 @@
  *   inf-swim-probes.c     whom this node pings, and how long it waits
  *   inf-swim-relays.c     pings for others
  *   inf-swim-suspects.c   accusations, heartbeats, deaths
- *   inf-swim-defence.c    this node's word that it lives, is back, or will be away
+ *   inf-swim-defense.c    this node's word that it lives, is back, or will be away
  *   inf-swim-peers.c      what becomes of a peer (its states are drawn there)
  *   inf-swim-self.c       this node's own record
  *   inf-swim-spread.c     news, and whom it is told
- *   inf-swim-sync.c       buckets and digests: what rumours missed
+ *   inf-swim-sync.c       buckets and digests: what rumors missed
  *   inf-swim-introductions.c  what is asked for, and who was removed
  *   inf-swim-bootstrap.c  first contacts
  *   inf-swim-seeds.c      where they are looked for
@@ -92,7 +92,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   g_queue_init (&swim->actions);
   swim->evidence = inf_evidence_new (inf_membership_get_grid (membership));
   swim->roster = inf_roster_new ();
-  swim->rumours = inf_rumour_queue_new ();
+  swim->rumors = inf_rumor_queue_new ();
   swim->self.hint = inf_peer_hint (inf_keypair_get_peer_id (keypair));
   swim->self.capacity = inf_peer_info_new ();
   swim->self.port = port;
@@ -100,7 +100,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   inf_swim_init_probes (swim, now_us);
   inf_swim_init_relays (swim);
   inf_swim_init_suspects (swim);
-  inf_swim_init_defence (swim, now_us);
+  inf_swim_init_defense (swim, now_us);
   inf_swim_init_seeds (swim);
   inf_swim_init_bootstrap (swim, now_us);
   inf_swim_init_spread (swim, now_us);
@@ -119,17 +119,17 @@ inf_swim_free (InfSwim *swim)
   inf_membership_unref (swim->membership);
   inf_roster_free (swim->roster);
   inf_evidence_unref (swim->evidence);
-  inf_rumour_queue_free (swim->rumours);
+  inf_rumor_queue_free (swim->rumors);
   inf_peer_info_unref (swim->self.capacity);
   inf_peer_info_unref (swim->self.published);
-  g_clear_pointer (&swim->neighbours, g_array_unref);
+  g_clear_pointer (&swim->neighbors, g_array_unref);
   inf_swim_clear_probes (swim);
   inf_swim_clear_relays (swim);
   inf_swim_clear_suspects (swim);
   inf_swim_clear_seeds (swim);
   inf_swim_clear_bootstrap (swim);
   inf_swim_clear_sync (swim);
-  g_free (swim->defence);
+  g_free (swim->defense);
   g_free (swim->spread);
   g_free (swim);
 }
@@ -382,7 +382,7 @@ keep_house (InfSwim *swim, gint64 now_us)
     inf_swim_drop_former_members (swim, now_us);
   swim->is_review_due = FALSE;
   inf_swim_review_some_peers (swim, now_us);
-  inf_swim_review_neighbours (swim, now_us);
+  inf_swim_review_neighbors (swim, now_us);
   inf_swim_review_place (swim, now_us);
   inf_swim_review_away (swim, now_us);
   inf_swim_forget_old_evidence (swim, now_us);

@@ -22,7 +22,7 @@
  *                 freed ◄──┘
  *
  * Each side sends exactly one CLOSE or REFUSE and gets exactly one, so a number is never met again.
- * The side that dialled numbers its streams 1, 3, 5, …; the other 2, 4, 6, …
+ * The side that dialed numbers its streams 1, 3, 5, …; the other 2, 4, 6, …
  *
  * Flow control: a sender spends the credit it was given, whatever it sends beyond is a breach. So a
  * stalled reader holds at most its window here, and holds up nobody else. */
@@ -31,7 +31,7 @@ struct _InfLinkMux
   InfLinkFrameParser *parser;
   InfLinkMuxFuncs funcs;
   gpointer user_data;
-  gboolean is_dialler;
+  gboolean is_dialer;
   GHashTable *streams; /* id → InfLinkStream, owned */
   guint counts[2][2];  /* kind, is_own */
   guint32 next_id;
@@ -93,7 +93,7 @@ put_frame (InfLinkMux *mux, InfLinkFrameType type, guint32 stream_id, const void
 
 /**
  * inf_link_mux_new:
- * @is_dialler: whether this side made the connection
+ * @is_dialer: whether this side made the connection
  * @funcs: (transfer none): copied
  * @user_data: for @funcs
  *
@@ -101,7 +101,7 @@ put_frame (InfLinkMux *mux, InfLinkFrameType type, guint32 stream_id, const void
  *   here
  */
 InfLinkMux *
-inf_link_mux_new (gboolean is_dialler, const InfLinkMuxFuncs *funcs, gpointer user_data)
+inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer user_data)
 {
   InfLinkMux *mux = g_new0 (InfLinkMux, 1);
   guint8 hello[INF_PROTOCOLS_SIZE_BYTES];
@@ -109,8 +109,8 @@ inf_link_mux_new (gboolean is_dialler, const InfLinkMuxFuncs *funcs, gpointer us
   mux->parser = inf_link_frame_parser_new (on_frame, mux);
   mux->funcs = *funcs;
   mux->user_data = user_data;
-  mux->is_dialler = is_dialler;
-  mux->next_id = is_dialler ? 1 : 2;
+  mux->is_dialer = is_dialer;
+  mux->next_id = is_dialer ? 1 : 2;
   mux->streams = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   mux->output = g_byte_array_new ();
   inf_protocols_to_bytes (inf_protocols_get_own (), hello);
@@ -342,7 +342,7 @@ take_open (InfLinkMux *mux, guint32 id, GBytes *body, GError **error)
   g_autoptr (GError) full = NULL;
 
   gboolean is_odd = id & 1;
-  if (id <= mux->last_remote_id || is_odd == mux->is_dialler)
+  if (id <= mux->last_remote_id || is_odd == mux->is_dialer)
     return breach (error, "a number out of turn", id);
   if (!inf_link_open_decode (&open, body, error))
     return FALSE;

@@ -70,7 +70,7 @@ typedef struct
   void (*closed) (InfLinkStream *stream, const GError *error, gpointer user_data);
 } InfLinkMuxFuncs;
 
-InfLinkMux *inf_link_mux_new (gboolean is_dialler, const InfLinkMuxFuncs *funcs,
+InfLinkMux *inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs,
                               gpointer user_data);
 void inf_link_mux_free (InfLinkMux *mux);
 

@@ -17,7 +17,7 @@
  *
  *   key exchange          the server proves its identity key (the host key)
  *   authentication        member: the client proves its identity key; its user name is its
- *                         certificate. Enrolment: user "enrol", the invite's secret as password.
+ *                         certificate. Enrollment: user "enroll", the invite's secret as password.
  *                         One wrong answer ends the connection, and tells nothing.
  *   channels              each side opens one session channel, and sends on that one only
  *
@@ -26,7 +26,7 @@
  * the main context shuts the connection down when it takes too long. */
 
 #define ADDRESS_TIMEOUT_MS 3000
-#define ENROL_USER "enrol"
+#define ENROLL_USER "enroll"
 #define MAX_USER_BYTES 4096
 #define MIN_PACKET_BYTES 1024
 #define MAX_AUTH_REQUESTS 3
@@ -180,14 +180,14 @@ on_password (ssh_session ssh, const char *user, const char *password, void *user
   if (session->is_refused || session->is_authenticated)
     return SSH_AUTH_DENIED;
   session->is_refused = TRUE;
-  if (strcmp (user, ENROL_USER) != 0 || strlen (password) > MAX_USER_BYTES)
+  if (strcmp (user, ENROLL_USER) != 0 || strlen (password) > MAX_USER_BYTES)
     return SSH_AUTH_DENIED;
   g_autoptr (GBytes) secret = from_text (password);
-  if (!inf_link_session_ask_enrol (session, secret))
+  if (!inf_link_session_ask_enroll (session, secret))
     return SSH_AUTH_DENIED;
   session->is_refused = FALSE;
   session->is_authenticated = TRUE;
-  session->mode = INF_LINK_SESSION_ENROLMENT;
+  session->mode = INF_LINK_SESSION_ENROLLMENT;
   return SSH_AUTH_SUCCESS;
 }
 
@@ -279,8 +279,8 @@ authenticate_to_server (InfLinkSession *session, GError **error)
   g_autofree char *credential = to_text (session->credential);
   int status;
 
-  if (session->mode == INF_LINK_SESSION_ENROLMENT)
-    status = ssh_userauth_password (session->ssh, ENROL_USER, credential);
+  if (session->mode == INF_LINK_SESSION_ENROLLMENT)
+    status = ssh_userauth_password (session->ssh, ENROLL_USER, credential);
   else
     {
       ssh_key key = inf_ssh_key_from_keypair (session->keypair);
@@ -295,7 +295,7 @@ authenticate_to_server (InfLinkSession *session, GError **error)
   if (status != SSH_AUTH_DENIED)
     return fail_ssh (session, "no handshake", error);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                       session->mode == INF_LINK_SESSION_ENROLMENT
+                       session->mode == INF_LINK_SESSION_ENROLLMENT
                            ? "the invite is unknown there, spent or expired; ask for a new one"
                            : "the peer does not take this node for a member of its grid");
   return FALSE;
@@ -349,7 +349,7 @@ forget_attempt (InfLinkSession *session)
 
 /* An address may have passed to someone else: the next one is tried then. */
 static gboolean
-handshake_dialled (InfLinkSession *session, GError **error)
+handshake_dialed (InfLinkSession *session, GError **error)
 {
   g_autoptr (GError) last_error = NULL;
   guint index = 0;
@@ -393,6 +393,6 @@ gboolean
 inf_link_handshake (InfLinkSession *session, GError **error)
 {
   prepare (session);
-  return session->is_dialled ? handshake_dialled (session, error)
+  return session->is_dialed ? handshake_dialed (session, error)
                              : handshake_accepted (session, error);
 }

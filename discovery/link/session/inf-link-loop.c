@@ -431,7 +431,7 @@ set_up_loop (InfLinkSession *session)
   ssh_set_blocking (session->ssh, FALSE);
   fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) | O_NONBLOCK);
 
-  session->mux = inf_link_mux_new (session->is_dialled, &mux_funcs, session);
+  session->mux = inf_link_mux_new (session->is_dialed, &mux_funcs, session);
   session->chunk = g_malloc (INF_LINK_CHUNK_BYTES);
   session->arrived = g_byte_array_new ();
   session->released = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_link_port_unref);

@@ -7,7 +7,7 @@ typedef struct
 {
   InfPublicKey key;
   GBytes *credential;
-  gboolean is_enrolment;
+  gboolean is_enrollment;
   gboolean is_answered;
   gboolean is_allowed;
   gatomicrefcount ref_count; /* the thread may stop waiting before the answer */
@@ -28,8 +28,8 @@ answer_question (InfLinkSession *session, gpointer data)
   Question *question = data;
   gboolean is_allowed = FALSE;
 
-  if (session->owner && question->is_enrolment)
-    is_allowed = session->funcs.enrol (session, question->credential);
+  if (session->owner && question->is_enrollment)
+    is_allowed = session->funcs.enroll (session, question->credential);
   else if (session->owner)
     is_allowed = session->funcs.authorize (session, &question->key, question->credential);
 
@@ -71,11 +71,11 @@ inf_link_session_ask_authorize (InfLinkSession *session, const InfPublicKey *key
 }
 
 gboolean
-inf_link_session_ask_enrol (InfLinkSession *session, GBytes *secret)
+inf_link_session_ask_enroll (InfLinkSession *session, GBytes *secret)
 {
   Question *question = g_new0 (Question, 1);
 
-  question->is_enrolment = TRUE;
+  question->is_enrollment = TRUE;
   question->credential = g_bytes_ref (secret);
   return ask_main_context (session, question);
 }

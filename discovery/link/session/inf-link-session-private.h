@@ -30,9 +30,9 @@ struct _InfLinkSession
 
   /* fixed before the thread starts */
   InfKeypair *keypair;
-  InfEndpoint *endpoint; /* of a dialled session */
-  gboolean is_dialled;
-  GBytes *credential;      /* certificate or secret of a dialled session */
+  InfEndpoint *endpoint; /* of a dialed session */
+  gboolean is_dialed;
+  GBytes *credential;      /* certificate or secret of a dialed session */
   InfLinkSessionMode mode; /* of an accepted session: once it is up */
   guint64 rekey_bytes;
   struct in6_addr remote_host; /* of an accepted session */
@@ -101,7 +101,7 @@ gboolean inf_link_session_is_closing (InfLinkSession *session);
 gboolean inf_link_session_set_connection (InfLinkSession *session, int fd);
 gboolean inf_link_session_ask_authorize (InfLinkSession *session, const InfPublicKey *key,
                                          GBytes *certificate);
-gboolean inf_link_session_ask_enrol (InfLinkSession *session, GBytes *secret);
+gboolean inf_link_session_ask_enroll (InfLinkSession *session, GBytes *secret);
 void inf_link_session_fail (InfLinkSession *session, GError *error);
 void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 

@@ -51,7 +51,7 @@ session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer own
 }
 
 /**
- * inf_link_session_new_dialled:
+ * inf_link_session_new_dialed:
  * @keypair: this node
  * @endpoint: who is to be reached; anyone else who answers is left again
  * @mode: as what
@@ -62,12 +62,12 @@ session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer own
  * Returns: (transfer full): a session that has not started
  */
 InfLinkSession *
-inf_link_session_new_dialled (InfKeypair *keypair, InfEndpoint *endpoint, InfLinkSessionMode mode,
+inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, InfLinkSessionMode mode,
                               GBytes *credential, const InfLinkSessionFuncs *funcs, gpointer owner)
 {
   InfLinkSession *session = session_new (keypair, funcs, owner);
 
-  session->is_dialled = TRUE;
+  session->is_dialed = TRUE;
   session->endpoint = inf_endpoint_ref (endpoint);
   session->mode = mode;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
@@ -129,9 +129,9 @@ inf_link_session_get_owner (InfLinkSession *session)
 }
 
 gboolean
-inf_link_session_is_dialled (InfLinkSession *session)
+inf_link_session_is_dialed (InfLinkSession *session)
 {
-  return session->is_dialled;
+  return session->is_dialed;
 }
 
 gboolean
@@ -148,9 +148,9 @@ inf_link_session_get_mode (InfLinkSession *session)
 
 /**
  * inf_link_session_get_peer_id:
- * @session: a dialled session, or one that is up
+ * @session: a dialed session, or one that is up
  *
- * Returns: (transfer none): the other side; all zero for one that enrols
+ * Returns: (transfer none): the other side; all zero for one that enrolls
  */
 const InfPeerId *
 inf_link_session_get_peer_id (InfLinkSession *session)
@@ -366,7 +366,7 @@ tell_up (InfLinkSession *session, gpointer data)
 
   g_clear_pointer (&session->handshake_timer, g_source_destroy);
   session->public_key = *key;
-  if (session->mode == INF_LINK_SESSION_MEMBER || session->is_dialled)
+  if (session->mode == INF_LINK_SESSION_MEMBER || session->is_dialed)
     inf_peer_id_of_key (key, &session->peer_id);
   session->is_up = TRUE;
   g_free (key);
@@ -480,7 +480,7 @@ on_handshake_timer (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* A dialled session takes each of its addresses' own time first. */
+/* A dialed session takes each of its addresses' own time first. */
 static guint
 handshake_ms (InfLinkSession *session)
 {

@@ -13,18 +13,18 @@ typedef struct _InfLinkSession InfLinkSession;
 /**
  * InfLinkSessionMode:
  * @INF_LINK_SESSION_MEMBER: between members
- * @INF_LINK_SESSION_ENROLMENT: of someone who has but an invite's secret
+ * @INF_LINK_SESSION_ENROLLMENT: of someone who has but an invite's secret
  */
 typedef enum
 {
   INF_LINK_SESSION_MEMBER,
-  INF_LINK_SESSION_ENROLMENT,
+  INF_LINK_SESSION_ENROLLMENT,
 } InfLinkSessionMode;
 
 /**
  * InfLinkSessionFuncs:
  * @authorize: whether the owner of @key may come in with @certificate; the session waits
- * @enrol: whether someone may come in with @secret; the session waits
+ * @enroll: whether someone may come in with @secret; the session waits
  * @up: both sides know each other
  * @down: the session's last word; @error says why
  * @call: (transfer full) of @exchange: the other side calls a method; to be answered
@@ -36,7 +36,7 @@ typedef enum
 typedef struct
 {
   gboolean (*authorize) (InfLinkSession *session, const InfPublicKey *key, GBytes *certificate);
-  gboolean (*enrol) (InfLinkSession *session, GBytes *secret);
+  gboolean (*enroll) (InfLinkSession *session, GBytes *secret);
   void (*up) (InfLinkSession *session);
   void (*down) (InfLinkSession *session, const GError *error);
   void (*call) (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request);
@@ -44,7 +44,7 @@ typedef struct
   void (*channel) (InfLinkSession *session, InfLinkPort *port);
 } InfLinkSessionFuncs;
 
-InfLinkSession *inf_link_session_new_dialled (InfKeypair *keypair, InfEndpoint *endpoint,
+InfLinkSession *inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint,
                                               InfLinkSessionMode mode, GBytes *credential,
                                               const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_new_accepted (InfKeypair *keypair, int fd,
@@ -53,7 +53,7 @@ InfLinkSession *inf_link_session_ref (InfLinkSession *session);
 void inf_link_session_unref (InfLinkSession *session);
 
 gpointer inf_link_session_get_owner (InfLinkSession *session);
-gboolean inf_link_session_is_dialled (InfLinkSession *session);
+gboolean inf_link_session_is_dialed (InfLinkSession *session);
 gboolean inf_link_session_is_up (InfLinkSession *session);
 InfLinkSessionMode inf_link_session_get_mode (InfLinkSession *session);
 const InfPeerId *inf_link_session_get_peer_id (InfLinkSession *session);

@@ -24,7 +24,7 @@ test_joiners_stay (void)
   assert_shown ("oak", ZWJ ZWNJ "a" ZWJ, "oak: " ZWJ ZWNJ "a" ZWJ);
 }
 
-/* U+200B and U+200E are the joiners' neighbours. */
+/* U+200B and U+200E are the joiners' neighbors. */
 static void
 test_what_is_around_joiners_is_escaped (void)
 {

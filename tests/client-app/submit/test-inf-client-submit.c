@@ -371,9 +371,9 @@ static void
 test_tasks_that_can_not_be_listed (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", "the catalogue can't be read");
+  inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", "the catalog can't be read");
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the catalogue can't be read"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the catalog can't be read"));
   inf_client_fixture_shoot (fixture, "submit-problem");
   inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", NULL);
   inf_gui_test_click (fixture->root, "_Try Again");

@@ -4,7 +4,7 @@ foreach path : ['inf-gossip', 'inf-gossip-core', 'inf-gossip-memory', 'inf-gossi
     'message/inf-address', 'message/inf-coordinate', 'message/inf-datagram-seal', 'message/inf-digest-message',
     'message/inf-heartbeat', 'message/inf-probe-message', 'message/inf-record', 'socket/inf-source-limiter',
     'socket/inf-tcp-prober', 'swim/inf-evidence', 'swim/inf-local-health', 'swim/inf-observed',
-    'swim/inf-probe-schedule', 'swim/inf-roster', 'swim/inf-rtt', 'swim/inf-rumour-queue', 'swim/inf-suspicion',
+    'swim/inf-probe-schedule', 'swim/inf-roster', 'swim/inf-rtt', 'swim/inf-rumor-queue', 'swim/inf-suspicion',
     'swim/inf-swim', 'swim/inf-swim-bootstrap', 'swim/inf-swim-messages', 'swim/inf-swim-probes',
     'swim/inf-swim-self', 'swim/inf-swim-suspects', 'swim/inf-swim-sync', 'swim/inf-want-list']
   name = fs.name(path)

@@ -1,4 +1,4 @@
-foreach name : ['inf-certificate', 'inf-enrolment', 'inf-identity-file', 'inf-keypair', 'inf-lockout',
+foreach name : ['inf-certificate', 'inf-enrollment', 'inf-identity-file', 'inf-keypair', 'inf-lockout',
                 'inf-membership', 'inf-peer-id', 'inf-sealed-identity']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: identity_dep),

@@ -144,38 +144,38 @@ allow_secret (GBytes *secret, gpointer user_data)
 }
 
 static GBytes *
-enrol (Node *client, Node *server, const char *secret, const char *method, GError **error)
+enroll (Node *client, Node *server, const char *secret, const char *method, GError **error)
 {
   g_autoptr (GBytes) secret_bytes = g_bytes_new (secret, strlen (secret));
   g_autoptr (GBytes) request = g_bytes_new_static ("me", 2);
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_links_enrol_async (client->links, server->endpoint, secret_bytes, method, request, TIMEOUT_MS,
+  inf_links_enroll_async (client->links, server->endpoint, secret_bytes, method, request, TIMEOUT_MS,
                          NULL, on_result, &result);
   wait_until (result);
-  return inf_links_enrol_finish (client->links, result, error);
+  return inf_links_enroll_finish (client->links, result, error);
 }
 
 static void
-test_enrolment_is_confined (void)
+test_enrollment_is_confined (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = new_server ();
   g_autoptr (GBytes) secret = g_bytes_new_static ("sixteen bytes ok", 16);
   g_autoptr (GError) error = NULL;
 
-  inf_links_set_enrol (server->links, allow_secret, secret, NULL);
-  inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLMENT, serve_echo, NULL, NULL);
+  inf_links_set_enroll (server->links, allow_secret, secret, NULL);
+  inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLLMENT, serve_echo, NULL, NULL);
 
-  g_autoptr (GBytes) reply = enrol (client, server, "sixteen bytes ok", "join", &error);
+  g_autoptr (GBytes) reply = enroll (client, server, "sixteen bytes ok", "join", &error);
   g_assert_no_error (error);
   assert_bytes (reply, "me");
   g_assert_cmpuint (server->n_up, ==, 0);
 
-  g_assert_null (enrol (client, server, "sixteen bytes no", "join", &error));
+  g_assert_null (enroll (client, server, "sixteen bytes no", "join", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
   g_clear_error (&error);
-  g_assert_null (enrol (client, server, "sixteen bytes ok", "echo", &error));
+  g_assert_null (enroll (client, server, "sixteen bytes ok", "echo", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
   g_clear_error (&error);
   g_assert_null (call (client, server, "join", "", TIMEOUT_MS, &error));
@@ -184,18 +184,18 @@ test_enrolment_is_confined (void)
 
 /* Each makes room for the next. */
 static void
-test_many_enrol_in_turn (void)
+test_many_enroll_in_turn (void)
 {
   g_autoptr (Node) server = new_server ();
   g_autoptr (GBytes) secret = g_bytes_new_static ("sixteen bytes ok", 16);
 
-  inf_links_set_enrol (server->links, allow_secret, secret, NULL);
-  inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLMENT, serve_echo, NULL, NULL);
+  inf_links_set_enroll (server->links, allow_secret, secret, NULL);
+  inf_links_add_method (server->links, "join", INF_LINK_METHOD_ENROLLMENT, serve_echo, NULL, NULL);
   for (guint i = 0; i < 30; i++)
     {
       g_autoptr (Node) client = node_new ();
       g_autoptr (GError) error = NULL;
-      g_autoptr (GBytes) reply = enrol (client, server, "sixteen bytes ok", "join", &error);
+      g_autoptr (GBytes) reply = enroll (client, server, "sixteen bytes ok", "join", &error);
       g_assert_no_error (error);
     }
 }
@@ -459,8 +459,8 @@ main (int argc, char **argv)
   g_test_add_func ("/links/handshake/wrong-host-key-is-left", test_wrong_host_key_is_left);
   g_test_add_func ("/links/handshake/stranger-is-refused", test_stranger_is_refused);
   g_test_add_func ("/links/handshake/key-and-certificate-arrive", test_key_and_certificate_arrive);
-  g_test_add_func ("/links/handshake/enrolment-is-confined", test_enrolment_is_confined);
-  g_test_add_func ("/links/handshake/many-enrol-in-turn", test_many_enrol_in_turn);
+  g_test_add_func ("/links/handshake/enrollment-is-confined", test_enrollment_is_confined);
+  g_test_add_func ("/links/handshake/many-enroll-in-turn", test_many_enroll_in_turn);
   g_test_add_func ("/links/handshake/other-addresses-are-tried", test_other_addresses_are_tried);
   g_test_add_func ("/links/handshake/nobody-there", test_nobody_there);
   g_test_add_func ("/links/handshake/silent-server", test_silent_server);

@@ -275,7 +275,7 @@ static void
 test_passwords_open_nothing (void)
 {
   static const char *const tries[][2]
-      = { { "root", "root" }, { "enrol", "c2VjcmV0" }, { "enrol", "" }, { "enrol", NULL } };
+      = { { "root", "root" }, { "enroll", "c2VjcmV0" }, { "enroll", "" }, { "enroll", NULL } };
   g_autoptr (Node) server = new_server ();
 
   for (guint i = 0; i < G_N_ELEMENTS (tries); i++)

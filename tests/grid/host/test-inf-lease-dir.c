@@ -304,7 +304,7 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, &error);
   g_assert_no_error (error);
 
-  /* the program lies among its neighbours, and can be run */
+  /* the program lies among its neighbors, and can be run */
   script = in_job (fixture, "bin/solver");
   g_assert_cmpstr (inf_lease_dir_get_program_path (fixture->dir), ==, script);
   g_assert_cmpint (stat (script, &info), ==, 0);

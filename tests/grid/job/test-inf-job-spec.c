@@ -12,7 +12,7 @@ parse (const char *text, GError **error)
 
   g_assert_nonnull (dictionary);
   g_autofree char *directory = g_test_build_filename (G_TEST_BUILT, "..", "tasks", NULL);
-  g_autoptr (InfTaskCatalogue) tasks = inf_task_catalogue_load (directory);
+  g_autoptr (InfTaskCatalog) tasks = inf_task_catalog_load (directory);
   return inf_job_spec_from_dictionary (dictionary, tasks, error);
 }
 
@@ -165,7 +165,7 @@ test_program_keeps_its_name (void)
 }
 
 static void
-test_program_lies_where_its_neighbours_are (void)
+test_program_lies_where_its_neighbors_are (void)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/home/me/case/bin/my solver");
 
@@ -252,7 +252,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-spec/names", test_names_stay_in_their_folder);
   g_test_add_func ("/job-spec/base-name", test_base_name_is_fit_for_a_folder);
   g_test_add_func ("/job-spec/program-name", test_program_keeps_its_name);
-  g_test_add_func ("/job-spec/neighbours", test_program_lies_where_its_neighbours_are);
+  g_test_add_func ("/job-spec/neighbors", test_program_lies_where_its_neighbors_are);
   g_test_add_func ("/job-spec/wanted-outputs", test_wanted_outputs_are_patterns);
   g_test_add_func ("/job-spec/task-inputs", test_task_inputs_are_used_or_refused);
   g_test_add_func ("/job-spec/host-slots-and-memory", test_host_slots_and_memory);

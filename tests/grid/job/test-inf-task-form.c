@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "grid/job/inf-task-catalogue.h"
+#include "grid/job/inf-task-catalog.h"
 #include "grid/job/inf-task-form.h"
 
 #include <glib/gstdio.h>
@@ -108,13 +108,13 @@ test_says_what_is_wrong (void)
     { "", "[Task] needs a Name" },
     { "nonsense\n", "" },
     { "[Task]\nName=Add\n", "needs a Comment" },
-    { TASK "Colour=red\n", "“Colour”" },
+    { TASK "Color=red\n", "“Color”" },
     { TASK "[Nonsense]\nName=a\n", "[Nonsense] means nothing" },
     { TASK "[Parameter ]\nName=a\nType=text\n", "a name is of" },
     { TASK "[Parameter ../x]\nName=a\nType=text\n", "a name is of" },
     { TASK "[Parameter n]\nType=text\n", "needs a Name" },
     { TASK "[Parameter n]\nName=N\n", "needs a Type" },
-    { TASK "[Parameter n]\nName=N\nType=colour\n", "“colour”" },
+    { TASK "[Parameter n]\nName=N\nType=color\n", "“color”" },
     { TASK NUMBER "Required=perhaps\n", "“perhaps”" },
     { TASK NUMBER "Minimum=few\n", "Minimum" },
     { TASK NUMBER "Maximum=99999999999999999999\n", "Maximum" },
@@ -176,18 +176,18 @@ test_one_bad_file_hides_no_other (void)
 {
   static const char *const names[] = { "b.task", "a.task", "bad.task", "c.txt" };
   g_autofree char *directory = g_dir_make_tmp ("inf-tasks-XXXXXX", NULL);
-  g_autoptr (InfTaskCatalogue) catalogue = NULL;
+  g_autoptr (InfTaskCatalog) catalog = NULL;
   g_autofree char *listed = NULL;
 
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     put (directory, names[i], i == 2 ? "[Task]\n" : TASK);
   g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*bad.task*");
-  catalogue = inf_task_catalogue_load (directory);
+  catalog = inf_task_catalog_load (directory);
   g_test_assert_expected_messages ();
-  listed = inf_task_catalogue_dup_names (catalogue);
+  listed = inf_task_catalog_dup_names (catalog);
   g_assert_cmpstr (listed, ==, "a, b");
-  g_assert_true (inf_task_catalogue_has (catalogue, "b"));
-  g_assert_false (inf_task_catalogue_has (catalogue, "bad"));
+  g_assert_true (inf_task_catalog_has (catalog, "b"));
+  g_assert_false (inf_task_catalog_has (catalog, "bad"));
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       g_autofree char *path = g_build_filename (directory, names[i], NULL);
@@ -199,8 +199,8 @@ test_one_bad_file_hides_no_other (void)
 static void
 test_no_directory_has_no_tasks (void)
 {
-  g_autoptr (InfTaskCatalogue) catalogue = inf_task_catalogue_load ("/nonexistent/tasks");
-  g_autoptr (GVariant) tasks = g_variant_ref_sink (inf_task_catalogue_describe (catalogue, ""));
+  g_autoptr (InfTaskCatalog) catalog = inf_task_catalog_load ("/nonexistent/tasks");
+  g_autoptr (GVariant) tasks = g_variant_ref_sink (inf_task_catalog_describe (catalog, ""));
 
   g_assert_cmpuint (g_variant_n_children (tasks), ==, 0);
 }
@@ -213,7 +213,7 @@ main (int argc, char **argv)
   g_test_add_func ("/task-form/speaks-the-language-it-has", test_speaks_the_language_it_has);
   g_test_add_func ("/task-form/says-what-is-wrong", test_says_what_is_wrong);
   g_test_add_func ("/task-form/has-limits", test_has_limits);
-  g_test_add_func ("/task-catalogue/one-bad-file-hides-no-other", test_one_bad_file_hides_no_other);
-  g_test_add_func ("/task-catalogue/no-directory-has-no-tasks", test_no_directory_has_no_tasks);
+  g_test_add_func ("/task-catalog/one-bad-file-hides-no-other", test_one_bad_file_hides_no_other);
+  g_test_add_func ("/task-catalog/no-directory-has-no-tasks", test_no_directory_has_no_tasks);
   return g_test_run ();
 }

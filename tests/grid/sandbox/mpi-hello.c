@@ -21,7 +21,7 @@ fail (const char *what)
   MPI_Abort (MPI_COMM_WORLD, 9);
 }
 
-/* Long enough for the rendezvous protocol, and a message to every neighbour. */
+/* Long enough for the rendezvous protocol, and a message to every neighbor. */
 static void
 pass_round (int step)
 {

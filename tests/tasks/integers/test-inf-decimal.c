@@ -61,7 +61,7 @@ test_random_integers (void)
 /* Rounding errors show where digits are all 0 or all 9 on one side of a cut: every 10^k - 1, 10^k
  * and 10^k + 1. */
 static void
-test_powers_of_ten_and_neighbours (void)
+test_powers_of_ten_and_neighbors (void)
 {
   mpz_t value;
 
@@ -123,7 +123,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/decimal/random-integers", test_random_integers);
-  g_test_add_func ("/decimal/powers-of-ten-and-neighbours", test_powers_of_ten_and_neighbours);
+  g_test_add_func ("/decimal/powers-of-ten-and-neighbors", test_powers_of_ten_and_neighbors);
   g_test_add_func ("/decimal/largest-and-striped", test_largest_and_striped);
   return g_test_run ();
 }

@@ -236,7 +236,7 @@ test_another_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_colours_are_kept (Fixture *fixture, gconstpointer data)
+test_colors_are_kept (Fixture *fixture, gconstpointer data)
 {
   append (fixture, "\033[32mgone\r\033[mok \033[1;38;2;25");
   append (fixture, "5;0;0mred\nstill\033[0m plain\n");
@@ -332,7 +332,7 @@ main (int argc, char **argv)
   add ("/log-view/an-endless-line-and-rubbish-are-shown",
        test_an_endless_line_and_rubbish_are_shown);
   add ("/log-view/another-log", test_another_log);
-  add ("/log-view/colours-are-kept", test_colours_are_kept);
+  add ("/log-view/colors-are-kept", test_colors_are_kept);
   add ("/log-view/words-are-selected", test_words_are_selected);
   add ("/log-view/long-lines-wrap", test_long_lines_wrap);
   return g_test_run ();

@@ -87,9 +87,9 @@ test_too_much_is_cut_short (Fixture *fixture, gconstpointer data)
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   InfAddress addresses[20];
   const InfCoordinate coordinate = { .error = 1 };
-  g_autoptr (GArray) neighbours = g_array_new (FALSE, TRUE, sizeof (InfNeighbour));
+  g_autoptr (GArray) neighbors = g_array_new (FALSE, TRUE, sizeof (InfNeighbor));
 
-  g_array_set_size (neighbours, 50);
+  g_array_set_size (neighbors, 50);
   memset (addresses, 0x20, sizeof addresses);
   for (guint i = 0; i < 100; i++)
     g_strv_builder_add (builder, i % 3 ? "a program" : "a\nline");
@@ -109,7 +109,7 @@ test_too_much_is_cut_short (Fixture *fixture, gconstpointer data)
     .coordinate = &coordinate,
     .addresses = addresses,
     .n_addresses = G_N_ELEMENTS (addresses),
-    .neighbours = neighbours,
+    .neighbors = neighbors,
     .capacity = fixture->capacity,
   };
   g_autoptr (InfRecord) record = inf_record_new (fixture->keypair, fixture->grid, &draft);
@@ -130,16 +130,16 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
 {
   const InfCoordinate coordinate = { .x_us = -1200, .y_us = 55, .height_us = 310, .error = 1 };
   InfAddress address = { .port = 7848 };
-  g_autoptr (GArray) neighbours = g_array_new (FALSE, TRUE, sizeof (InfNeighbour));
-  const InfNeighbour near = { .id.bytes = { 1, 2 }, .rtt_us = 250, .loss_permille = 120 };
-  const InfNeighbour far
+  g_autoptr (GArray) neighbors = g_array_new (FALSE, TRUE, sizeof (InfNeighbor));
+  const InfNeighbor near = { .id.bytes = { 1, 2 }, .rtt_us = 250, .loss_permille = 120 };
+  const InfNeighbor far
       = { .id.bytes = { 3 }, .rtt_us = 90000000, .loss_permille = INF_LOSS_UNKNOWN };
-  InfRecordNeighbour read[INF_RECORD_MAX_NEIGHBOURS];
+  InfRecordNeighbor read[INF_RECORD_MAX_NEIGHBOrS];
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
 
   g_assert_true (inf_address_from_text ("192.0.2.7", 7848, &address));
-  g_array_append_val (neighbours, near);
-  g_array_append_val (neighbours, far);
+  g_array_append_val (neighbors, near);
+  g_array_append_val (neighbors, far);
   fixture->capacity->is_reclaimed = TRUE;
   const InfRecordDraft draft = {
     .incarnation = 1,
@@ -148,7 +148,7 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
     .observed_address = &address,
     .coordinate = &coordinate,
     .supernode = INF_SUPERNODE_ELECTED,
-    .neighbours = neighbours,
+    .neighbors = neighbors,
     .capacity = fixture->capacity,
   };
   g_autoptr (InfRecord) record = inf_record_new (fixture->keypair, fixture->grid, &draft);
@@ -162,7 +162,7 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (info->observed_address, ==, "192.0.2.7:7848");
   g_assert_cmpfloat (info->coordinate.x_us, ==, -1200);
   g_assert_cmpfloat (info->coordinate.error, ==, 1);
-  g_assert_cmpuint (inf_record_get_neighbours (record, read), ==, 2);
+  g_assert_cmpuint (inf_record_get_neighbors (record, read), ==, 2);
   g_assert_cmpuint (read[0].hint, ==, inf_peer_hint (&near.id));
   g_assert_cmpuint (read[0].rtt_us, ==, 250);
   g_assert_cmpuint (read[0].loss_permille, ==, 120);

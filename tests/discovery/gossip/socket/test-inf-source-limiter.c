@@ -112,7 +112,7 @@ test_made_up_sources_are_limited_together (Fixture *fixture, gconstpointer data)
 static void
 test_flood_takes_nothing_from_friends (Fixture *fixture, gconstpointer data)
 {
-  InfAddress friend = address ("192.0.2.1:7848"), neighbour = address ("192.0.2.1:9999");
+  InfAddress friend = address ("192.0.2.1:7848"), neighbor = address ("192.0.2.1:9999");
   InfAddress stranger = address ("10.0.0.0");
 
   befriend (fixture, &friend);
@@ -120,7 +120,7 @@ test_flood_takes_nothing_from_friends (Fixture *fixture, gconstpointer data)
     {
       memcpy (stranger.ip + 12, &i, sizeof i);
       admit (fixture, &stranger, 1, 0);
-      admit (fixture, &neighbour, 1, 0);
+      admit (fixture, &neighbor, 1, 0);
     }
   g_assert_cmpuint (admit (fixture, &stranger, 1, 0), ==, 0);
   g_assert_cmpuint (admit (fixture, &friend, 1000, 0), ==, 1000);

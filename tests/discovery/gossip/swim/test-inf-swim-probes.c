@@ -82,7 +82,7 @@ scene_new (void)
       scene->delay_us[i] = STEP_US;
       inf_swim_add_known (scene->swim, scene->peers->certificates[i], scene->peers->records[i],
                           &address, scene->now_us);
-      /* A neighbour of old, so that no ping is for measuring only. */
+      /* A neighbor of old, so that no ping is for measuring only. */
       InfPeer *peer = inf_roster_find (scene->swim->roster, hint_of (scene, i));
       inf_peer_ensure_contact (peer)->n_pings = 16;
     }

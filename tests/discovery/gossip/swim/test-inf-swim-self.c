@@ -260,10 +260,10 @@ mark_reachable (FakeNet *net, guint node, gboolean *reached)
   guint n = 1;
 
   reached[node] = TRUE;
-  for (guint i = 0; i < info->neighbours->len; i++)
+  for (guint i = 0; i < info->neighbors->len; i++)
     for (guint j = 0; j < net->n_nodes; j++)
       if (!reached[j]
-          && inf_peer_id_equal (&g_array_index (info->neighbours, InfNeighbour, i).id,
+          && inf_peer_id_equal (&g_array_index (info->neighbors, InfNeighbor, i).id,
                                 inf_record_get_peer_id (fake_net_peer (net, 0, j)->record)))
         n += mark_reachable (net, j, reached);
   return n;
@@ -271,7 +271,7 @@ mark_reachable (FakeNet *net, guint node, gboolean *reached)
 
 /* One node can draw everybody from what the records say. */
 static void
-test_neighbours_connect_the_whole_grid (void)
+test_neighbors_connect_the_whole_grid (void)
 {
   FakeNet *net = settled_net (33, 0, 25);
   gboolean reached[FAKE_NET_MAX_NODES] = { FALSE };
@@ -281,7 +281,7 @@ test_neighbours_connect_the_whole_grid (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbours->len, ==, INF_RECORD_MAX_NEIGHBOURS);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBOrS);
     }
   fake_net_free (net);
 }
@@ -299,7 +299,7 @@ count_records (FakeNet *net)
 /* The whole picture, loss included, long before everybody has probed everybody four times, and in
  * three records each at most; then there is nothing more to say. */
 static void
-test_newcomers_measure_their_neighbours_soon (void)
+test_newcomers_measure_their_neighbors_soon (void)
 {
   FakeNet *net = settled_net (39, 0, 25);
   guint n_before = count_records (net);
@@ -308,9 +308,9 @@ test_newcomers_measure_their_neighbours_soon (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbours->len, ==, INF_RECORD_MAX_NEIGHBOURS);
-      for (guint j = 0; j < info->neighbours->len; j++)
-        g_assert_cmpuint (g_array_index (info->neighbours, InfNeighbour, j).loss_permille, ==, 0);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBOrS);
+      for (guint j = 0; j < info->neighbors->len; j++)
+        g_assert_cmpuint (g_array_index (info->neighbors, InfNeighbor, j).loss_permille, ==, 0);
     }
   guint n_settled = count_records (net);
   g_test_message ("25 newcomers: %u records", n_settled - n_before);
@@ -347,8 +347,8 @@ test_loss_is_measured (void)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
       g_assert_cmpuint (info->loss_permille, !=, INF_LOSS_UNKNOWN);
-      for (guint j = 0; j < info->neighbours->len; j++, n++)
-        sum_permille += g_array_index (info->neighbours, InfNeighbour, j).loss_permille;
+      for (guint j = 0; j < info->neighbors->len; j++, n++)
+        sum_permille += g_array_index (info->neighbors, InfNeighbor, j).loss_permille;
     }
   /* two ways that lose a fifth each */
   g_test_message ("loss of 20 %% each way is measured as %u permille", sum_permille / n);
@@ -393,10 +393,10 @@ main (int argc, char **argv)
   g_test_add_func ("/swim-self/quiet-makes-minor-changes-soon-again",
                    test_quiet_makes_minor_changes_soon_again);
   g_test_add_func ("/swim-self/chance-is-not-published", test_chance_is_not_published);
-  g_test_add_func ("/swim-self/neighbours-connect-the-whole-grid",
-                   test_neighbours_connect_the_whole_grid);
-  g_test_add_func ("/swim-self/newcomers-measure-their-neighbours-soon",
-                   test_newcomers_measure_their_neighbours_soon);
+  g_test_add_func ("/swim-self/neighbors-connect-the-whole-grid",
+                   test_neighbors_connect_the_whole_grid);
+  g_test_add_func ("/swim-self/newcomers-measure-their-neighbors-soon",
+                   test_newcomers_measure_their_neighbors_soon);
   g_test_add_func ("/swim-self/coordinates-are-published", test_coordinates_are_published);
   g_test_add_func ("/swim-self/loss-is-measured", test_loss_is_measured);
   g_test_add_func ("/swim-self/address-that-others-see-is-told",

@@ -279,16 +279,16 @@ test_changed_capacity_spreads (void)
 }
 
 static void
-test_neighbours_are_told_with_their_times (void)
+test_neighbors_are_told_with_their_times (void)
 {
   FakeNet *net = settled_net (12, 0, 5);
 
   fake_net_run (net, 20 * SECOND_US);
   g_autoptr (InfPeerInfo) info
       = inf_peer_to_info (fake_net_peer (net, 1, 0), inf_swim_get_roster (fake_net_swim (net, 1)));
-  g_assert_cmpuint (info->neighbours->len, ==, 4);
-  g_assert_cmpuint (g_array_index (info->neighbours, InfNeighbour, 0).rtt_us, >=, 200);
-  g_assert_cmpuint (g_array_index (info->neighbours, InfNeighbour, 0).rtt_us, <, 2300);
+  g_assert_cmpuint (info->neighbors->len, ==, 4);
+  g_assert_cmpuint (g_array_index (info->neighbors, InfNeighbor, 0).rtt_us, >=, 200);
+  g_assert_cmpuint (g_array_index (info->neighbors, InfNeighbor, 0).rtt_us, <, 2300);
   g_assert_cmpuint (info->rtt_us, >=, 200);
   g_assert_cmpstr (info->addresses[0], ==, "10.0.0.1:7848");
   fake_net_free (net);
@@ -374,8 +374,8 @@ main (int argc, char **argv)
   g_test_add_func ("/swim/goodbye-is-no-death", test_goodbye_is_no_death);
   g_test_add_func ("/swim/lone-node-backs-off", test_lone_node_backs_off);
   g_test_add_func ("/swim/changed-capacity-spreads", test_changed_capacity_spreads);
-  g_test_add_func ("/swim/neighbours-are-told-with-their-times",
-                   test_neighbours_are_told_with_their_times);
+  g_test_add_func ("/swim/neighbors-are-told-with-their-times",
+                   test_neighbors_are_told_with_their_times);
   g_test_add_func ("/swim/moved-node-is-followed", test_moved_node_is_followed);
   g_test_add_func ("/swim/removed-member-is-dropped-everywhere",
                    test_removed_member_is_dropped_everywhere);

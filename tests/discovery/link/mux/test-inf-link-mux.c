@@ -78,14 +78,14 @@ static const InfLinkMuxFuncs funcs
 
 typedef struct
 {
-  Side dialler;
+  Side dialer;
   Side acceptor;
 } Fixture;
 
 static void
-side_init (Side *side, gboolean is_dialler)
+side_init (Side *side, gboolean is_dialer)
 {
-  side->mux = inf_link_mux_new (is_dialler, &funcs, side);
+  side->mux = inf_link_mux_new (is_dialer, &funcs, side);
   side->log = g_string_new (NULL);
 }
 
@@ -99,14 +99,14 @@ side_clear (Side *side)
 static void
 set_up (Fixture *fixture, gconstpointer data)
 {
-  side_init (&fixture->dialler, TRUE);
+  side_init (&fixture->dialer, TRUE);
   side_init (&fixture->acceptor, FALSE);
 }
 
 static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
-  side_clear (&fixture->dialler);
+  side_clear (&fixture->dialer);
   side_clear (&fixture->acceptor);
 }
 
@@ -128,11 +128,11 @@ pass (Side *from, Side *to, gsize portion)
 static void
 exchange (Fixture *fixture)
 {
-  while (inf_link_mux_get_output (fixture->dialler.mux)->len > 0
+  while (inf_link_mux_get_output (fixture->dialer.mux)->len > 0
          || inf_link_mux_get_output (fixture->acceptor.mux)->len > 0)
     {
-      pass (&fixture->dialler, &fixture->acceptor, 7);
-      pass (&fixture->acceptor, &fixture->dialler, 1);
+      pass (&fixture->dialer, &fixture->acceptor, 7);
+      pass (&fixture->acceptor, &fixture->dialer, 1);
     }
 }
 
@@ -177,7 +177,7 @@ assert_log (Side *side, const char *expected)
 static void
 test_life_of_a_channel (Fixture *fixture, gconstpointer data)
 {
-  Side *opener = &fixture->dialler, *server = &fixture->acceptor;
+  Side *opener = &fixture->dialer, *server = &fixture->acceptor;
   InfLinkStream *stream = open_channel (opener, "exec");
 
   send_data (opener, stream, FALSE, "in");
@@ -201,7 +201,7 @@ test_life_of_a_channel (Fixture *fixture, gconstpointer data)
 static void
 test_refusal_carries_the_error (Fixture *fixture, gconstpointer data)
 {
-  Side *opener = &fixture->acceptor, *server = &fixture->dialler;
+  Side *opener = &fixture->acceptor, *server = &fixture->dialer;
   g_autoptr (GError) error
       = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "2 of 4 slots free");
 
@@ -217,22 +217,22 @@ test_refusal_carries_the_error (Fixture *fixture, gconstpointer data)
 static void
 test_both_close_at_once (Fixture *fixture, gconstpointer data)
 {
-  InfLinkStream *stream = open_channel (&fixture->dialler, "net");
+  InfLinkStream *stream = open_channel (&fixture->dialer, "net");
 
   exchange (fixture);
-  inf_link_mux_close (fixture->dialler.mux, stream);
+  inf_link_mux_close (fixture->dialer.mux, stream);
   send_data (&fixture->acceptor, fixture->acceptor.last, FALSE, "on its way");
   inf_link_mux_close (fixture->acceptor.mux, fixture->acceptor.last);
   exchange (fixture);
-  assert_log (&fixture->dialler, "accepted ");
+  assert_log (&fixture->dialer, "accepted ");
   assert_log (&fixture->acceptor, "open:net:4 ");
-  g_assert_cmpuint (count (&fixture->dialler) + count (&fixture->acceptor), ==, 0);
+  g_assert_cmpuint (count (&fixture->dialer) + count (&fixture->acceptor), ==, 0);
 }
 
 static void
 test_credit_comes_back_in_halves (Fixture *fixture, gconstpointer data)
 {
-  Side *opener = &fixture->dialler, *server = &fixture->acceptor;
+  Side *opener = &fixture->dialer, *server = &fixture->acceptor;
   InfLinkStream *stream = open_channel (opener, "net");
 
   g_assert_cmpuint (stream->send_credit_bytes, ==, INF_LINK_INITIAL_CREDIT_BYTES);
@@ -254,16 +254,16 @@ test_credit_comes_back_in_halves (Fixture *fixture, gconstpointer data)
 static void
 test_own_streams_are_limited (Fixture *fixture, gconstpointer data)
 {
-  InfLinkStream *first = open_channel (&fixture->dialler, "net");
+  InfLinkStream *first = open_channel (&fixture->dialer, "net");
 
   for (guint i = 1; i < INF_LINK_MAX_CHANNELS; i++)
-    g_assert_nonnull (open_channel (&fixture->dialler, "net"));
-  g_assert_null (open_channel (&fixture->dialler, "net"));
+    g_assert_nonnull (open_channel (&fixture->dialer, "net"));
+  g_assert_null (open_channel (&fixture->dialer, "net"));
   exchange (fixture);
-  inf_link_mux_close (fixture->dialler.mux, first);
-  g_assert_null (open_channel (&fixture->dialler, "net"));
+  inf_link_mux_close (fixture->dialer.mux, first);
+  g_assert_null (open_channel (&fixture->dialer, "net"));
   exchange (fixture);
-  g_assert_nonnull (open_channel (&fixture->dialler, "net"));
+  g_assert_nonnull (open_channel (&fixture->dialer, "net"));
   exchange (fixture);
 }
 
@@ -315,13 +315,13 @@ test_breaches (Fixture *fixture, gconstpointer data)
     {
       Fixture fresh = { 0 };
       set_up (&fresh, NULL);
-      open_channel (&fresh.dialler, "net");
+      open_channel (&fresh.dialer, "net");
       exchange (&fresh);
       assert_breach (&fresh.acceptor, cases[i].type, cases[i].stream_id, zeros, cases[i].size);
       tear_down (&fresh, NULL);
     }
 
-  open_channel (&fixture->dialler, "net");
+  open_channel (&fixture->dialer, "net");
   exchange (fixture);
   assert_breach (&fixture->acceptor, INF_LINK_FRAME_CREDIT, 1, ones, sizeof ones);
 }
@@ -332,7 +332,7 @@ test_data_without_credit_is_a_breach (Fixture *fixture, gconstpointer data)
   static const guint8 zeros[INF_LINK_INITIAL_CREDIT_BYTES];
   g_autoptr (GError) error = NULL;
 
-  open_channel (&fixture->dialler, "net");
+  open_channel (&fixture->dialer, "net");
   exchange (fixture);
   feed_frame (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, zeros, sizeof zeros, &error);
   g_assert_no_error (error);
@@ -342,9 +342,9 @@ test_data_without_credit_is_a_breach (Fixture *fixture, gconstpointer data)
 static void
 test_data_after_end_is_a_breach (Fixture *fixture, gconstpointer data)
 {
-  InfLinkStream *stream = open_channel (&fixture->dialler, "net");
+  InfLinkStream *stream = open_channel (&fixture->dialer, "net");
 
-  inf_link_mux_end (fixture->dialler.mux, stream, FALSE);
+  inf_link_mux_end (fixture->dialer.mux, stream, FALSE);
   exchange (fixture);
   assert_breach (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, "x", 1);
 }
@@ -357,9 +357,9 @@ test_numbers_are_met_once (Fixture *fixture, gconstpointer data)
   const InfLinkOpen open = { INF_LINK_STREAM_CALL, (char *)"echo", NULL };
   gsize size;
 
-  InfLinkStream *stream = open_channel (&fixture->dialler, "net");
+  InfLinkStream *stream = open_channel (&fixture->dialer, "net");
   exchange (fixture);
-  inf_link_mux_close (fixture->dialler.mux, stream);
+  inf_link_mux_close (fixture->dialer.mux, stream);
   exchange (fixture);
   body = inf_link_open_encode (&open);
   const void *bytes = g_bytes_get_data (body, &size);

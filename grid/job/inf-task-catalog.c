@@ -1,4 +1,4 @@
-#include "grid/job/inf-task-catalogue.h"
+#include "grid/job/inf-task-catalog.h"
 
 #include "grid/job/inf-task-form.h"
 
@@ -9,7 +9,7 @@
 
 #define SUFFIX ".task"
 
-struct _InfTaskCatalogue
+struct _InfTaskCatalog
 {
   GPtrArray *forms; /* of InfTaskForm, by name */
 };
@@ -37,22 +37,22 @@ load_form (const char *directory, const char *file_name, GError **error)
 }
 
 /**
- * inf_task_catalogue_load:
+ * inf_task_catalog_load:
  * @directory: where the NAME.task files are
  *
  * A file that is no task is told of and passed over; the others are there.
  *
  * Returns: (transfer full): the tasks; none where there is no such directory
  */
-InfTaskCatalogue *
-inf_task_catalogue_load (const char *directory)
+InfTaskCatalog *
+inf_task_catalog_load (const char *directory)
 {
-  InfTaskCatalogue *catalogue = g_new0 (InfTaskCatalogue, 1);
+  InfTaskCatalog *catalog = g_new0 (InfTaskCatalog, 1);
   g_autoptr (GError) error = NULL;
   g_autoptr (GDir) dir = g_dir_open (directory, 0, &error);
   const char *file_name;
 
-  catalogue->forms = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_task_form_free);
+  catalog->forms = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_task_form_free);
   if (!dir)
     g_info ("no built-in tasks: %s", error->message);
   while (dir && (file_name = g_dir_read_name (dir)))
@@ -64,97 +64,97 @@ inf_task_catalogue_load (const char *directory)
         continue;
       form = load_form (directory, file_name, &skipped);
       if (form)
-        g_ptr_array_add (catalogue->forms, form);
+        g_ptr_array_add (catalog->forms, form);
       else
         g_warning ("%s", skipped->message);
     }
-  g_ptr_array_sort (catalogue->forms, compare_names);
-  return catalogue;
+  g_ptr_array_sort (catalog->forms, compare_names);
+  return catalog;
 }
 
 /**
- * inf_task_catalogue_free:
- * @catalogue: (nullable): a catalogue
+ * inf_task_catalog_free:
+ * @catalog: (nullable): a catalog
  */
 void
-inf_task_catalogue_free (InfTaskCatalogue *catalogue)
+inf_task_catalog_free (InfTaskCatalog *catalog)
 {
-  if (!catalogue)
+  if (!catalog)
     return;
-  g_ptr_array_unref (catalogue->forms);
-  g_free (catalogue);
+  g_ptr_array_unref (catalog->forms);
+  g_free (catalog);
 }
 
 static const InfTaskForm *
-find_form (const InfTaskCatalogue *catalogue, const char *name)
+find_form (const InfTaskCatalog *catalog, const char *name)
 {
-  for (guint i = 0; i < catalogue->forms->len; i++)
-    if (g_str_equal (inf_task_form_get_name (catalogue->forms->pdata[i]), name))
-      return catalogue->forms->pdata[i];
+  for (guint i = 0; i < catalog->forms->len; i++)
+    if (g_str_equal (inf_task_form_get_name (catalog->forms->pdata[i]), name))
+      return catalog->forms->pdata[i];
   return NULL;
 }
 
 gboolean
-inf_task_catalogue_has (const InfTaskCatalogue *catalogue, const char *name)
+inf_task_catalog_has (const InfTaskCatalog *catalog, const char *name)
 {
-  return find_form (catalogue, name) != NULL;
+  return find_form (catalog, name) != NULL;
 }
 
 /* As inf_task_form_get_restart_files(); "" also where there is no such task. */
 const char *
-inf_task_catalogue_get_restart_files (const InfTaskCatalogue *catalogue, const char *name)
+inf_task_catalog_get_restart_files (const InfTaskCatalog *catalog, const char *name)
 {
-  const InfTaskForm *form = find_form (catalogue, name);
+  const InfTaskForm *form = find_form (catalog, name);
 
   return form ? inf_task_form_get_restart_files (form) : "";
 }
 
 /* Whether there is such a task, and it is of no use without a way to the internet. */
 gboolean
-inf_task_catalogue_uses_internet (const InfTaskCatalogue *catalogue, const char *name)
+inf_task_catalog_uses_internet (const InfTaskCatalog *catalog, const char *name)
 {
-  const InfTaskForm *form = find_form (catalogue, name);
+  const InfTaskForm *form = find_form (catalog, name);
 
   return form && inf_task_form_uses_internet (form);
 }
 
 /* Returns: (transfer full): as inf_task_form_describe(), in English; the task must exist */
 GVariant *
-inf_task_catalogue_describe_task (const InfTaskCatalogue *catalogue, const char *name)
+inf_task_catalog_describe_task (const InfTaskCatalog *catalog, const char *name)
 {
-  return g_variant_ref_sink (inf_task_form_describe (find_form (catalogue, name), ""));
+  return g_variant_ref_sink (inf_task_form_describe (find_form (catalog, name), ""));
 }
 
 /**
- * inf_task_catalogue_dup_names:
+ * inf_task_catalog_dup_names:
  *
  * Returns: (transfer full): the names of all tasks, for people; "" where there are none
  */
 char *
-inf_task_catalogue_dup_names (const InfTaskCatalogue *catalogue)
+inf_task_catalog_dup_names (const InfTaskCatalog *catalog)
 {
   GString *names = g_string_new (NULL);
 
-  for (guint i = 0; i < catalogue->forms->len; i++)
+  for (guint i = 0; i < catalog->forms->len; i++)
     g_string_append_printf (names, "%s%s", i ? ", " : "",
-                            inf_task_form_get_name (catalogue->forms->pdata[i]));
+                            inf_task_form_get_name (catalog->forms->pdata[i]));
   return g_string_free (names, FALSE);
 }
 
 /**
- * inf_task_catalogue_describe:
+ * inf_task_catalog_describe:
  * @language: of the texts, such as "de" or "de_AT"; "" for English
  *
  * Returns: (transfer floating): "aa{sv}", by name, each as inf_task_form_describe()
  */
 GVariant *
-inf_task_catalogue_describe (const InfTaskCatalogue *catalogue, const char *language)
+inf_task_catalog_describe (const InfTaskCatalog *catalog, const char *language)
 {
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  for (guint i = 0; i < catalogue->forms->len; i++)
+  for (guint i = 0; i < catalog->forms->len; i++)
     g_variant_builder_add_value (&builder,
-                                 inf_task_form_describe (catalogue->forms->pdata[i], language));
+                                 inf_task_form_describe (catalog->forms->pdata[i], language));
   return g_variant_builder_end (&builder);
 }

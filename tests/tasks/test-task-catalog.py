@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every task's catalogue entry says what its program takes: no more and no less, in every language.
+"""Every task's catalog entry says what its program takes: no more and no less, in every language.
 
 The programs' own option parsers are asked: with --help behind it, a command line that they accept
 prints the help, whatever else it asks for.
@@ -22,7 +22,7 @@ VALUES = {"file": "numbers.txt", "text": "a-name", "integer": "7", "size": "4096
 
 def call(program, *options):
     """Alone, without mpiexec: options are looked at before, or as soon as, MPI is up."""
-    with tempfile.TemporaryDirectory(prefix="inf-catalogue-") as directory:
+    with tempfile.TemporaryDirectory(prefix="inf-catalog-") as directory:
         return subprocess.run([os.path.join(BUILD_DIR, "tasks", program), *options], cwd=directory,
                               env=QUICK_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=60)
@@ -57,13 +57,13 @@ def check(path, languages):
     has = set(re.findall(r"(--[a-z-]+)", help_text.split("\n\n", 2)[2])) - NOT_ASKED
     asks = {parameter["Option"] for parameter in parameters.values() if "Option" in parameter}
     if has != asks:
-        problems.append(f"{name} has {sorted(has)}, its catalogue {sorted(asks)}")
+        problems.append(f"{name} has {sorted(has)}, its catalog {sorted(asks)}")
     for parameter in parameters.values():
         check_values(name, help_text, parameter, problems)
         if "Excludes" in parameter:
             both = words(parameter) + words(parameters[parameter["Excludes"]])
             if call(name, *both).returncode != 2:
-                problems.append(f"{name} takes {both}, which the catalogue excludes")
+                problems.append(f"{name} takes {both}, which the catalog excludes")
     for section in file.sections():
         for key in ("Name", "Comment"):
             problems += [f"{name}.task: [{section}] {key} is not in {language}" for language in languages
@@ -79,7 +79,7 @@ def main():
     programs = sys.argv[2:]
     problems = [problem for path in paths for problem in check(path, languages)]
     missing = set(programs) - {os.path.basename(path)[:-len(".task")] for path in paths}
-    problems += [f"{name} has no catalogue entry" for name in sorted(missing)]
+    problems += [f"{name} has no catalog entry" for name in sorted(missing)]
     print("\n".join(problems), file=sys.stderr)
     return 1 if problems or not paths else 0
 

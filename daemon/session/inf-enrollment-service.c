@@ -1,17 +1,17 @@
-#include "daemon/session/inf-enrolment-service.h"
+#include "daemon/session/inf-enrollment-service.h"
 
 #include "common/inf-error.h"
-#include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-order.h"
 
 #include <string.h>
 
-/* Invites and what becomes of them: the founder's side serves `grid.enrol` to sessions that came
+/* Invites and what becomes of them: the founder's side serves `grid.enroll` to sessions that came
  * with an invite's secret, and `grid.order` to members; the joiner's side is one call. */
 
 #define JOIN_TIMEOUT_MS 15000
 
-struct _InfEnrolmentService
+struct _InfEnrollmentService
 {
   InfLinks *links;
   InfGossip *gossip;
@@ -22,9 +22,9 @@ struct _InfEnrolmentService
 
 /* Whoever holds the secret of an invite that was used up may hear just that. */
 static gboolean
-may_enrol (GBytes *secret, gpointer user_data)
+may_enroll (GBytes *secret, gpointer user_data)
 {
-  InfEnrolmentService *service = user_data;
+  InfEnrollmentService *service = user_data;
   gsize size;
   const char *data = g_bytes_get_data (secret, &size);
   g_autofree char *text = g_strndup (size ? data : "", size);
@@ -36,19 +36,19 @@ may_enrol (GBytes *secret, gpointer user_data)
 }
 
 static gboolean
-save (InfEnrolmentService *service, GError **error)
+save (InfEnrollmentService *service, GError **error)
 {
   return inf_membership_save (service->membership, service->state_dir, error)
          && inf_invite_book_save (service->book, service->state_dir, error);
 }
 
 static void
-on_enrol (InfLinkCall *call, gpointer user_data)
+on_enroll (InfLinkCall *call, gpointer user_data)
 {
-  InfEnrolmentService *service = user_data;
+  InfEnrollmentService *service = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply
-      = inf_enrolment_answer (service->membership, service->book, inf_link_call_get_request (call),
+      = inf_enrollment_answer (service->membership, service->book, inf_link_call_get_request (call),
                               g_get_real_time (), &error);
 
   if (reply && save (service, &error))
@@ -77,7 +77,7 @@ list_addresses_for_invite (InfGossip *gossip)
 static void
 on_order (InfLinkCall *call, gpointer user_data)
 {
-  InfEnrolmentService *service = user_data;
+  InfEnrollmentService *service = user_data;
   g_auto (GStrv) addresses = list_addresses_for_invite (service->gossip);
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = NULL;
@@ -101,8 +101,8 @@ on_order (InfLinkCall *call, gpointer user_data)
 }
 
 /**
- * inf_enrolment_service_new:
- * @links: (transfer none): serves the enrolment; stopped before the service is freed
+ * inf_enrollment_service_new:
+ * @links: (transfer none): serves the enrollment; stopped before the service is freed
  * @gossip: (transfer none): outlives the service
  * @membership: (transfer none): the founder's
  * @state_dir: where invites are kept
@@ -110,22 +110,22 @@ on_order (InfLinkCall *call, gpointer user_data)
  *
  * Returns: (transfer full) (nullable): the service
  */
-InfEnrolmentService *
-inf_enrolment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
+InfEnrollmentService *
+inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
                            const char *state_dir, GError **error)
 {
   g_autoptr (InfInviteBook) book = inf_invite_book_load (state_dir, error);
 
   if (!book)
     return NULL;
-  InfEnrolmentService *service = g_new0 (InfEnrolmentService, 1);
+  InfEnrollmentService *service = g_new0 (InfEnrollmentService, 1);
   service->links = links;
   service->gossip = gossip;
   service->membership = inf_membership_ref (membership);
   service->book = g_steal_pointer (&book);
   service->state_dir = g_strdup (state_dir);
-  inf_links_set_enrol (links, may_enrol, service, NULL);
-  inf_links_add_method (links, INF_METHOD_ENROL, INF_LINK_METHOD_ENROLMENT, on_enrol, service,
+  inf_links_set_enroll (links, may_enroll, service, NULL);
+  inf_links_add_method (links, INF_METHOD_ENROLL, INF_LINK_METHOD_ENROLLMENT, on_enroll, service,
                         NULL);
   inf_links_add_method (links, INF_METHOD_GRID_ORDER, INF_LINK_METHOD_MEMBERS, on_order, service,
                         NULL);
@@ -133,7 +133,7 @@ inf_enrolment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *me
 }
 
 void
-inf_enrolment_service_free (InfEnrolmentService *service)
+inf_enrollment_service_free (InfEnrollmentService *service)
 {
   if (!service)
     return;
@@ -167,12 +167,12 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   Join *join = g_task_get_task_data (task);
   GError *error = NULL;
-  g_autoptr (GBytes) reply = inf_links_enrol_finish (INF_LINKS (source), result, &error);
+  g_autoptr (GBytes) reply = inf_links_enroll_finish (INF_LINKS (source), result, &error);
   InfMembership *membership = NULL;
 
   if (reply)
     membership
-        = inf_enrolment_accept (join->keypair, join->invite, reply, g_get_real_time (), &error);
+        = inf_enrollment_accept (join->keypair, join->invite, reply, g_get_real_time (), &error);
   if (membership)
     {
       g_task_return_pointer (task, membership, (GDestroyNotify)inf_membership_unref);
@@ -184,7 +184,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_enrolment_join_async:
+ * inf_enrollment_join_async:
  * @keypair: the joiner's
  * @token: what somebody was given to pass on, from anyone
  * @node_name: what the joiner wants to be called
@@ -192,7 +192,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
  * @user_data: for @callback
  */
 void
-inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
+inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
@@ -205,7 +205,7 @@ inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *no
   g_task_set_task_data (task, join, (GDestroyNotify)join_free);
   join->invite = inf_invite_from_text (token, &error);
   if (join->invite && inf_invite_check_expiry (join->invite, g_get_real_time (), &error))
-    request = inf_enrolment_request_new (keypair, join->invite, node_name, &error);
+    request = inf_enrollment_request_new (keypair, join->invite, node_name, &error);
   if (!request)
     {
       g_task_return_error (task, error);
@@ -217,12 +217,12 @@ inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *no
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&issuer, inf_invite_get_addresses (join->invite));
   join->links = inf_links_new (keypair);
-  inf_links_enrol_async (join->links, endpoint, secret, INF_METHOD_ENROL, request, JOIN_TIMEOUT_MS,
+  inf_links_enroll_async (join->links, endpoint, secret, INF_METHOD_ENROLL, request, JOIN_TIMEOUT_MS,
                          NULL, on_enrolled, g_steal_pointer (&task));
 }
 
 /**
- * inf_enrolment_join_finish:
+ * inf_enrollment_join_finish:
  * @ret_addresses: (out) (transfer full): where the grid was found; left alone on failure
  * @error: #INF_ERROR_INVALID for no token, #INF_ERROR_EXPIRED, #INF_ERROR_REFUSED for a spent one,
  *   #INF_ERROR_DENIED for a forged one, #INF_ERROR_UNREACHABLE
@@ -230,7 +230,7 @@ inf_enrolment_join_async (InfKeypair *keypair, const char *token, const char *no
  * Returns: (transfer full) (nullable): the membership, not saved yet
  */
 InfMembership *
-inf_enrolment_join_finish (GAsyncResult *result, char ***ret_addresses, GError **error)
+inf_enrollment_join_finish (GAsyncResult *result, char ***ret_addresses, GError **error)
 {
   Join *join = g_task_get_task_data (G_TASK (result));
   InfMembership *membership = g_task_propagate_pointer (G_TASK (result), error);

@@ -1,18 +1,18 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
 /* Whom the record names, of all that this node exchanges probes with. One half are those that
- * follow it in the ring of ids: so the neighbours of all together make one connected picture, in
+ * follow it in the ring of ids: so the neighbors of all together make one connected picture, in
  * which every edge is measured from both ends soon. The other half are the nearest. Whoever is
  * chosen stays so while others are only a little nearer: a record is not worth renewing for noise.
  *
  * Whom the record is to name is pinged a few times soon. The schedule of probes alone takes minutes
  * for that in a grid of a hundred, and every node would tell again and again what it knows so far.
  */
-#define N_FOLLOWERS (INF_RECORD_MAX_NEIGHBOURS / 2)
+#define N_FOLLOWERS (INF_RECORD_MAX_NEIGHBOrS / 2)
 #define MAX_STEPS_IN_RING 64
 #define N_CANDIDATES 16
 
-/* Somebody who was not heard of for this long is no neighbour, unless the grid is so large that
+/* Somebody who was not heard of for this long is no neighbor, unless the grid is so large that
  * three probes each way take longer. */
 #define MIN_HEARD_US (60 * INF_SWIM_SECOND_US)
 #define HEARD_PERIODS 3
@@ -27,7 +27,7 @@
 typedef struct
 {
   InfSwim *swim;
-  GArray *list; /* of InfNeighbour */
+  GArray *list; /* of InfNeighbor */
   gint64 heard_since_us;
 } Choice;
 
@@ -50,7 +50,7 @@ inf_swim_count_ping (InfPeer *peer, gboolean was_answered)
 }
 
 static gboolean
-is_neighbour (const Choice *choice, const InfPeer *peer)
+is_neighbor (const Choice *choice, const InfPeer *peer)
 {
   if (!peer || peer->is_self || peer->state != INF_PEER_ALIVE)
     return FALSE;
@@ -58,28 +58,28 @@ is_neighbour (const Choice *choice, const InfPeer *peer)
   return inf_rtt_is_known (&contact->rtt) && contact->last_heard_us > choice->heard_since_us;
 }
 
-static const InfNeighbour *
-find_neighbour (GArray *list, const InfPeerId *id)
+static const InfNeighbor *
+find_neighbor (GArray *list, const InfPeerId *id)
 {
   for (guint i = 0; list && i < list->len; i++)
-    if (inf_peer_id_equal (&g_array_index (list, InfNeighbour, i).id, id))
-      return &g_array_index (list, InfNeighbour, i);
+    if (inf_peer_id_equal (&g_array_index (list, InfNeighbor, i).id, id))
+      return &g_array_index (list, InfNeighbor, i);
   return NULL;
 }
 
 static void
-add_neighbour (Choice *choice, const InfPeer *peer)
+add_neighbor (Choice *choice, const InfPeer *peer)
 {
-  if (!is_neighbour (choice, peer)
-      || find_neighbour (choice->list, inf_record_get_peer_id (peer->record)))
+  if (!is_neighbor (choice, peer)
+      || find_neighbor (choice->list, inf_record_get_peer_id (peer->record)))
     return;
   const InfContact *contact = inf_peer_get_contact (peer);
-  const InfNeighbour neighbour = {
+  const InfNeighbor neighbor = {
     .id = *inf_record_get_peer_id (peer->record),
     .rtt_us = inf_rtt_get_least_us (&contact->rtt),
     .loss_permille = contact->n_pings >= MIN_PINGS ? contact->loss_permille : INF_LOSS_UNKNOWN,
   };
-  g_array_append_val (choice->list, neighbour);
+  g_array_append_val (choice->list, neighbor);
 }
 
 static void
@@ -98,19 +98,19 @@ take_followers (Choice *choice)
           inf_roster_iter_init (&iter, roster, 0);
           peer = inf_roster_iter_next (&iter);
         }
-      add_neighbour (choice, peer);
+      add_neighbor (choice, peer);
     }
 }
 
 static void
 take_chosen_before (Choice *choice)
 {
-  GArray *chosen = choice->swim->neighbours;
+  GArray *chosen = choice->swim->neighbors;
 
   for (guint i = 0; chosen && i < chosen->len; i++)
     {
-      guint64 hint = inf_peer_hint (&g_array_index (chosen, InfNeighbour, i).id);
-      add_neighbour (choice, inf_roster_find (choice->swim->roster, hint));
+      guint64 hint = inf_peer_hint (&g_array_index (chosen, InfNeighbor, i).id);
+      add_neighbor (choice, inf_roster_find (choice->swim->roster, hint));
     }
 }
 
@@ -121,13 +121,13 @@ take_some_live (Choice *choice)
   guint n_peers = inf_swim_choose_live (choice->swim, 0, N_CANDIDATES, peers);
 
   for (guint i = 0; i < n_peers; i++)
-    add_neighbour (choice, peers[i]);
+    add_neighbor (choice, peers[i]);
 }
 
 static int
 compare_rtt (gconstpointer a, gconstpointer b)
 {
-  const InfNeighbour *first = a, *second = b;
+  const InfNeighbor *first = a, *second = b;
 
   return (first->rtt_us > second->rtt_us) - (first->rtt_us < second->rtt_us);
 }
@@ -135,11 +135,11 @@ compare_rtt (gconstpointer a, gconstpointer b)
 /* Who was chosen before counts as twice as near, and in a LAN, where all are near, as nearer than
  * all. */
 static gint64
-rank (const InfNeighbour *neighbour, GArray *chosen)
+rank (const InfNeighbor *neighbor, GArray *chosen)
 {
-  if (find_neighbour (chosen, &neighbour->id))
-    return (gint64)neighbour->rtt_us / 2 - MIN_RTT_CHANGE_US;
-  return neighbour->rtt_us;
+  if (find_neighbor (chosen, &neighbor->id))
+    return (gint64)neighbor->rtt_us / 2 - MIN_RTT_CHANGE_US;
+  return neighbor->rtt_us;
 }
 
 static int
@@ -155,23 +155,23 @@ keep_nearest (Choice *choice, guint n_followers)
 {
   GArray *list = choice->list;
 
-  if (list->len <= INF_RECORD_MAX_NEIGHBOURS)
+  if (list->len <= INF_RECORD_MAX_NEIGHBOrS)
     return;
-  g_qsort_with_data (&g_array_index (list, InfNeighbour, n_followers),
-                     (int)(list->len - n_followers), sizeof (InfNeighbour), compare_rank,
-                     choice->swim->neighbours);
-  g_array_set_size (list, INF_RECORD_MAX_NEIGHBOURS);
+  g_qsort_with_data (&g_array_index (list, InfNeighbor, n_followers),
+                     (int)(list->len - n_followers), sizeof (InfNeighbor), compare_rank,
+                     choice->swim->neighbors);
+  g_array_set_size (list, INF_RECORD_MAX_NEIGHBOrS);
 }
 
-/* Returns: (transfer full) (element-type InfNeighbour): whom this node's record is to name, nearest
+/* Returns: (transfer full) (element-type InfNeighbor): whom this node's record is to name, nearest
  * first */
 GArray *
-inf_swim_choose_neighbours (InfSwim *swim, gint64 now_us)
+inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us)
 {
   gint64 round_us = HEARD_PERIODS * inf_roster_count_live (swim->roster) * INF_SWIM_SECOND_US;
   Choice choice = {
     .swim = swim,
-    .list = g_array_new (FALSE, FALSE, sizeof (InfNeighbour)),
+    .list = g_array_new (FALSE, FALSE, sizeof (InfNeighbor)),
     .heard_since_us = now_us - MAX (round_us, MIN_HEARD_US),
   };
 
@@ -181,23 +181,23 @@ inf_swim_choose_neighbours (InfSwim *swim, gint64 now_us)
   take_some_live (&choice);
   keep_nearest (&choice, n_followers);
   g_array_sort (choice.list, compare_rtt);
-  g_clear_pointer (&swim->neighbours, g_array_unref);
-  swim->neighbours = g_array_ref (choice.list);
+  g_clear_pointer (&swim->neighbors, g_array_unref);
+  swim->neighbors = g_array_ref (choice.list);
   return choice.list;
 }
 
-/* By how much measurements of the way to a neighbour differ anyway: less is no news. */
+/* By how much measurements of the way to a neighbor differ anyway: less is no news. */
 static guint
-get_usual_change_us (const InfSwim *swim, const InfNeighbour *neighbour)
+get_usual_change_us (const InfSwim *swim, const InfNeighbor *neighbor)
 {
-  const InfPeer *peer = inf_roster_find (swim->roster, inf_peer_hint (&neighbour->id));
+  const InfPeer *peer = inf_roster_find (swim->roster, inf_peer_hint (&neighbor->id));
 
   return peer ? MAX (inf_peer_get_contact (peer)->rtt.deviation_us, MIN_RTT_CHANGE_US)
               : MIN_RTT_CHANGE_US;
 }
 
 static gboolean
-differs (const InfNeighbour *old, const InfNeighbour *new, guint usual_change_us)
+differs (const InfNeighbor *old, const InfNeighbor *new, guint usual_change_us)
 {
   guint rtt_us = MAX (old->rtt_us, new->rtt_us) - MIN (old->rtt_us, new->rtt_us);
   guint loss_permille
@@ -217,24 +217,24 @@ typedef enum
 } News;
 
 static News
-compare_with_published (const InfSwim *swim, GArray *neighbours)
+compare_with_published (const InfSwim *swim, GArray *neighbors)
 {
-  GArray *old = swim->self.published->neighbours;
+  GArray *old = swim->self.published->neighbors;
   guint n_kept = 0, n_measured = 0, n_told = 0;
 
-  if (neighbours->len != old->len)
+  if (neighbors->len != old->len)
     return NEWS_NUMBER;
-  for (guint i = 0; i < neighbours->len; i++)
+  for (guint i = 0; i < neighbors->len; i++)
     {
-      const InfNeighbour *neighbour = &g_array_index (neighbours, InfNeighbour, i);
-      const InfNeighbour *named = find_neighbour (old, &neighbour->id);
-      if (named && differs (named, neighbour, get_usual_change_us (swim, neighbour)))
+      const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
+      const InfNeighbor *named = find_neighbor (old, &neighbor->id);
+      if (named && differs (named, neighbor, get_usual_change_us (swim, neighbor)))
         return NEWS_MEASURED;
       n_kept += named ? 1 : 0;
-      n_measured += neighbour->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
+      n_measured += neighbor->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
       n_told += named && named->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
     }
-  if (n_kept < neighbours->len || (n_measured == neighbours->len && n_told < neighbours->len))
+  if (n_kept < neighbors->len || (n_measured == neighbors->len && n_told < neighbors->len))
     return NEWS_MEASURED;
   return NEWS_NONE;
 }
@@ -249,34 +249,34 @@ meet (InfSwim *swim, InfPeer *peer, gint64 now_us)
 
 /* All that the record names or should name; and where they are too few, others. */
 static void
-meet_neighbours (InfSwim *swim, GArray *neighbours, gint64 now_us)
+meet_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
 {
   guint n_live = inf_roster_count_live (swim->roster);
   guint own = inf_roster_rank_live (swim->roster, swim->self.hint);
-  InfPeer *others[INF_RECORD_MAX_NEIGHBOURS];
+  InfPeer *others[INF_RECORD_MAX_NEIGHBOrS];
 
   for (guint i = 1; i <= N_FOLLOWERS && i < n_live; i++)
     meet (swim, inf_roster_get_live (swim->roster, (own + i) % n_live), now_us);
-  for (guint i = 0; i < neighbours->len; i++)
+  for (guint i = 0; i < neighbors->len; i++)
     {
-      guint64 hint = inf_peer_hint (&g_array_index (neighbours, InfNeighbour, i).id);
+      guint64 hint = inf_peer_hint (&g_array_index (neighbors, InfNeighbor, i).id);
       meet (swim, inf_roster_find (swim->roster, hint), now_us);
     }
   guint n_others
-      = inf_swim_choose_live (swim, 0, INF_RECORD_MAX_NEIGHBOURS - neighbours->len, others);
+      = inf_swim_choose_live (swim, 0, INF_RECORD_MAX_NEIGHBOrS - neighbors->len, others);
   for (guint i = 0; i < n_others; i++)
     meet (swim, others[i], now_us);
 }
 
-/* Renews the record, in its time, when this node's neighbours are not the ones it names. */
+/* Renews the record, in its time, when this node's neighbors are not the ones it names. */
 void
-inf_swim_review_neighbours (InfSwim *swim, gint64 now_us)
+inf_swim_review_neighbors (InfSwim *swim, gint64 now_us)
 {
-  g_autoptr (GArray) neighbours = inf_swim_choose_neighbours (swim, now_us);
+  g_autoptr (GArray) neighbors = inf_swim_choose_neighbors (swim, now_us);
 
   if (swim->self.away_until_unix_us == 0)
-    meet_neighbours (swim, neighbours, now_us);
-  switch (compare_with_published (swim, neighbours))
+    meet_neighbors (swim, neighbors, now_us);
+  switch (compare_with_published (swim, neighbors))
     {
     case NEWS_NUMBER:
       inf_swim_publish_later (swim, now_us);

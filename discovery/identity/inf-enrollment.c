@@ -1,4 +1,4 @@
-#include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-enrollment.h"
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
@@ -16,7 +16,7 @@
  * The signature shows that the joiner has the key it wants certified, and names the grid so that
  * the request serves nowhere else. A reply that is lost costs nothing: the same key may ask again.
  */
-#define CONTEXT "infinity enrolment"
+#define CONTEXT "infinity enrollment"
 #define MAX_REQUEST_SIZE_BYTES 1024
 #define MAX_REPLY_SIZE_BYTES (64u << 10)
 
@@ -35,7 +35,7 @@ typedef struct
 } Request;
 
 /**
- * inf_enrolment_request_new:
+ * inf_enrollment_request_new:
  * @keypair: the joiner's key pair
  * @node_name: what the joiner wants to be called
  * @error: #INF_ERROR_INVALID for a name that can't be used
@@ -44,7 +44,7 @@ typedef struct
  *   issuer alone
  */
 GBytes *
-inf_enrolment_request_new (const InfKeypair *keypair, const InfInvite *invite,
+inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,
                            const char *node_name, GError **error)
 {
   if (!inf_name_is_valid (node_name))
@@ -59,7 +59,7 @@ inf_enrolment_request_new (const InfKeypair *keypair, const InfInvite *invite,
       "(@ay@ays@ay)", inf_grid_id_to_variant (inf_invite_get_grid_id (invite)),
       inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), node_name,
       inf_wire_variant_from_data (inf_invite_get_secret (invite), INF_INVITE_SECRET_SIZE_BYTES));
-  return inf_signed_new (INF_KIND_ENROLMENT_REQUEST, CONTEXT, keypair, body);
+  return inf_signed_new (INF_KIND_ENROLLMENT_REQUEST, CONTEXT, keypair, body);
 }
 
 /* @ret_request points into @body. */
@@ -78,7 +78,7 @@ read_request (GBytes *bytes, GVariant *body, Request *ret_request)
       || !inf_grid_id_from_variant (grid_id, &request.grid_id)
       || !inf_public_key_from_variant (subject, &request.subject)
       || !inf_name_is_valid (request.node_name)
-      || !inf_signed_verify (bytes, INF_KIND_ENROLMENT_REQUEST, CONTEXT, &request.subject))
+      || !inf_signed_verify (bytes, INF_KIND_ENROLLMENT_REQUEST, CONTEXT, &request.subject))
     return FALSE;
   inf_peer_id_of_key (&request.subject, &request.peer_id);
   *ret_request = request;
@@ -91,7 +91,7 @@ reply_new (const InfMembership *membership, GBytes *certificate)
   InfRevocations *revocations = inf_membership_get_revocations (membership);
 
   return inf_wire_encode (
-      INF_KIND_ENROLMENT_REPLY,
+      INF_KIND_ENROLLMENT_REPLY,
       g_variant_new ("(@" INF_GRID_VARIANT_TYPE "@ay@ay)",
                      inf_grid_to_variant (inf_membership_get_grid (membership)),
                      inf_wire_variant_from_bytes (certificate),
@@ -100,7 +100,7 @@ reply_new (const InfMembership *membership, GBytes *certificate)
 }
 
 /**
- * inf_enrolment_answer:
+ * inf_enrollment_answer:
  * @membership: the issuer's membership; changed when a certificate is issued
  * @book: the issuer's invites; changed likewise
  * @request: a request, from anyone
@@ -114,10 +114,10 @@ reply_new (const InfMembership *membership, GBytes *certificate)
  * Returns: (transfer full) (nullable): the reply; it holds the grid's secret
  */
 GBytes *
-inf_enrolment_answer (InfMembership *membership, InfInviteBook *book, GBytes *request,
+inf_enrollment_answer (InfMembership *membership, InfInviteBook *book, GBytes *request,
                       gint64 now_unix_us, GError **error)
 {
-  g_autoptr (GVariant) body = inf_signed_parse (request, INF_KIND_ENROLMENT_REQUEST, REQUEST_TYPE,
+  g_autoptr (GVariant) body = inf_signed_parse (request, INF_KIND_ENROLLMENT_REQUEST, REQUEST_TYPE,
                                                 MAX_REQUEST_SIZE_BYTES, error);
   Request parsed;
 
@@ -152,7 +152,7 @@ inf_enrolment_answer (InfMembership *membership, InfInviteBook *book, GBytes *re
 }
 
 /**
- * inf_enrolment_accept:
+ * inf_enrollment_accept:
  * @keypair: the joiner's key pair
  * @invite: the invite that was asked with
  * @reply: the reply, from anyone
@@ -163,11 +163,11 @@ inf_enrolment_answer (InfMembership *membership, InfInviteBook *book, GBytes *re
  * Returns: (transfer full) (nullable): the membership, everything verified, not saved yet
  */
 InfMembership *
-inf_enrolment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *reply,
+inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *reply,
                       gint64 now_unix_us, GError **error)
 {
   g_autoptr (GVariant) body
-      = inf_wire_decode (reply, INF_KIND_ENROLMENT_REPLY, REPLY_TYPE, MAX_REPLY_SIZE_BYTES, error);
+      = inf_wire_decode (reply, INF_KIND_ENROLLMENT_REPLY, REPLY_TYPE, MAX_REPLY_SIZE_BYTES, error);
   if (!body)
     return NULL;
 

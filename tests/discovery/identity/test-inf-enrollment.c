@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-enrollment.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -55,10 +55,10 @@ tear_down (Fixture *fixture, gconstpointer data)
 static GBytes *
 ask (Fixture *fixture, InfKeypair *joiner, const InfInvite *invite, gint64 now_us, GError **error)
 {
-  g_autoptr (GBytes) request = inf_enrolment_request_new (joiner, invite, "oak", NULL);
+  g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "oak", NULL);
 
   g_assert_nonnull (request);
-  return inf_enrolment_answer (fixture->membership, fixture->book, request, now_us, error);
+  return inf_enrollment_answer (fixture->membership, fixture->book, request, now_us, error);
 }
 
 static void
@@ -83,7 +83,7 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_autoptr (GBytes) reply = ask (fixture, fixture->joiner, invite, NOW_US, &error);
   g_assert_no_error (error);
   g_autoptr (InfMembership) joined
-      = inf_enrolment_accept (fixture->joiner, invite, reply, NOW_US, &error);
+      = inf_enrollment_accept (fixture->joiner, invite, reply, NOW_US, &error);
   g_assert_no_error (error);
   g_assert_cmpuint (inf_membership_get_grant_ucredits (joined), ==, 1000);
   g_assert_false (inf_membership_is_founder (joined));
@@ -143,7 +143,7 @@ test_request_for_a_key_one_does_not_have (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) request
-      = inf_enrolment_request_new (fixture->joiner, fixture->invite, "oak", NULL);
+      = inf_enrollment_request_new (fixture->joiner, fixture->invite, "oak", NULL);
   gsize size = g_bytes_get_size (request);
   guint8 *changed = g_memdup2 (g_bytes_get_data (request, NULL), size);
   gboolean is_found = FALSE;
@@ -160,7 +160,7 @@ test_request_for_a_key_one_does_not_have (Fixture *fixture, gconstpointer data)
       }
   g_assert_true (is_found);
   g_autoptr (GBytes) forged = g_bytes_new_take (changed, size);
-  g_assert_null (inf_enrolment_answer (fixture->membership, fixture->book, forged, NOW_US, &error));
+  g_assert_null (inf_enrollment_answer (fixture->membership, fixture->book, forged, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -178,10 +178,10 @@ test_reply_about_another_grid_is_refused (Fixture *fixture, gconstpointer data)
       = inf_invite_new (inf_membership_get_grid (rogue_grid), inf_keypair_get_public_key (rogue),
                         nowhere, secret, NOW_US + HOUR_US);
   g_autoptr (GBytes) request
-      = inf_enrolment_request_new (fixture->joiner, rogue_invite, "oak", NULL);
-  g_autoptr (GBytes) reply = inf_enrolment_answer (rogue_grid, rogue_book, request, NOW_US, NULL);
+      = inf_enrollment_request_new (fixture->joiner, rogue_invite, "oak", NULL);
+  g_autoptr (GBytes) reply = inf_enrollment_answer (rogue_grid, rogue_book, request, NOW_US, NULL);
 
-  g_assert_null (inf_enrolment_accept (fixture->joiner, fixture->invite, reply, NOW_US, &error));
+  g_assert_null (inf_enrollment_accept (fixture->joiner, fixture->invite, reply, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
@@ -194,7 +194,7 @@ join_and_read_grant (Fixture *fixture, const InfInvite *invite)
 
   g_assert_nonnull (reply);
   g_assert_true (g_bytes_equal (reply, again));
-  g_autoptr (InfMembership) joined = inf_enrolment_accept (joiner, invite, reply, NOW_US, NULL);
+  g_autoptr (InfMembership) joined = inf_enrollment_accept (joiner, invite, reply, NOW_US, NULL);
   return inf_certificate_get_grant_ucredits (inf_membership_get_certificate (joined));
 }
 
@@ -246,13 +246,13 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/enrolment/token-makes-a-member", test_token_makes_a_member);
-  add ("/enrolment/damaged-token-is-found-out", test_damaged_token_is_found_out);
-  add ("/enrolment/spent-expired-and-forged-differ", test_spent_expired_and_forged_differ);
-  add ("/enrolment/lost-reply-can-be-asked-for-again", test_lost_reply_can_be_asked_for_again);
-  add ("/enrolment/request-for-a-key-one-does-not-have", test_request_for_a_key_one_does_not_have);
-  add ("/enrolment/reply-about-another-grid-is-refused", test_reply_about_another_grid_is_refused);
-  add ("/enrolment/an-invite-for-several", test_an_invite_for_several);
-  add ("/enrolment/book-survives-a-restart", test_book_survives_a_restart);
+  add ("/enrollment/token-makes-a-member", test_token_makes_a_member);
+  add ("/enrollment/damaged-token-is-found-out", test_damaged_token_is_found_out);
+  add ("/enrollment/spent-expired-and-forged-differ", test_spent_expired_and_forged_differ);
+  add ("/enrollment/lost-reply-can-be-asked-for-again", test_lost_reply_can_be_asked_for_again);
+  add ("/enrollment/request-for-a-key-one-does-not-have", test_request_for_a_key_one_does_not_have);
+  add ("/enrollment/reply-about-another-grid-is-refused", test_reply_about_another_grid_is_refused);
+  add ("/enrollment/an-invite-for-several", test_an_invite_for_several);
+  add ("/enrollment/book-survives-a-restart", test_book_survives_a_restart);
   return g_test_run ();
 }

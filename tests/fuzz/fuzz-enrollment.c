@@ -1,10 +1,10 @@
-#include "discovery/identity/inf-enrolment.h"
+#include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-order.h"
 #include "fuzz-grid.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Both bodies of an enrolment and of an order, each given to the side that receives it. */
+/* Both bodies of an enrollment and of an order, each given to the side that receives it. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -26,9 +26,9 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     }
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
   inf_invite_book_create (book, secret, FUZZ_NOW_UNIX_US, &once, NULL);
-  GBytes *reply = inf_enrolment_answer (founder, book, bytes, FUZZ_NOW_UNIX_US, NULL);
+  GBytes *reply = inf_enrollment_answer (founder, book, bytes, FUZZ_NOW_UNIX_US, NULL);
   g_clear_pointer (&reply, g_bytes_unref);
-  inf_membership_unref (inf_enrolment_accept (joiner, invite, bytes, FUZZ_NOW_UNIX_US, NULL));
+  inf_membership_unref (inf_enrollment_accept (joiner, invite, bytes, FUZZ_NOW_UNIX_US, NULL));
 
   InfGridOrder order;
   if (inf_grid_order_decode (bytes, &order, NULL))

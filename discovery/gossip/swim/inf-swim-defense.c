@@ -12,17 +12,17 @@
 #define N_GREETED 8
 
 /* What this node says when others take it for dead. */
-struct _InfSwimDefence
+struct _InfSwimDefense
 {
   InfSuspect suspect;
   gint64 objected_us;
 };
 
 void
-inf_swim_init_defence (InfSwim *swim, gint64 now_us)
+inf_swim_init_defense (InfSwim *swim, gint64 now_us)
 {
-  swim->defence = g_new0 (InfSwimDefence, 1);
-  swim->defence->objected_us = now_us - INF_SWIM_SECOND_US * 60;
+  swim->defense = g_new0 (InfSwimDefense, 1);
+  swim->defense->objected_us = now_us - INF_SWIM_SECOND_US * 60;
 }
 
 static void
@@ -50,7 +50,7 @@ raise_incarnation (InfSwim *swim)
     return;
   swim->self.incarnation++;
   swim->self.sequence = 0;
-  swim->defence->suspect = (InfSuspect){ 0 };
+  swim->defense->suspect = (InfSuspect){ 0 };
   inf_swim_emit (swim, INF_SWIM_INCARNATION, NULL);
 }
 
@@ -73,9 +73,9 @@ tell_all (InfSwim *swim, guint n_at_once, gint64 now_us)
 static void
 deny_to_one (InfSwim *swim, const InfPeer *sender, gint64 now_us)
 {
-  if (now_us - swim->defence->objected_us < TELL_ONE_GAP_US)
+  if (now_us - swim->defense->objected_us < TELL_ONE_GAP_US)
     return;
-  swim->defence->objected_us = now_us;
+  swim->defense->objected_us = now_us;
   raise_incarnation (swim);
   send_heartbeat (swim, sender);
 }
@@ -105,12 +105,12 @@ inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
     }
   inf_suspicion_get_rules (inf_roster_count_live (swim->roster), &rules);
   guint n_needed = MIN (rules.n_needed, N_ACCUSERS_TO_TELL_ALL);
-  inf_suspect_accuse (&swim->defence->suspect, accusation, now_us, n_needed, now_us);
-  if (swim->defence->suspect.n_accusers >= n_needed)
+  inf_suspect_accuse (&swim->defense->suspect, accusation, now_us, n_needed, now_us);
+  if (swim->defense->suspect.n_accusers >= n_needed)
     {
-      if (now_us - swim->defence->objected_us < TELL_ALL_GAP_US)
+      if (now_us - swim->defense->objected_us < TELL_ALL_GAP_US)
         return;
-      swim->defence->objected_us = now_us;
+      swim->defense->objected_us = now_us;
       inf_local_health_worsen (&swim->health);
       raise_incarnation (swim);
       send_heartbeat (swim, sender);
