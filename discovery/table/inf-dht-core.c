@@ -141,6 +141,26 @@ inf_dht_core_free (InfDhtCore *core)
   g_free (core);
 }
 
+/* Ends every unfinished operation with %INF_DHT_UNCLEAR. The callbacks must not start new ones. */
+void
+inf_dht_core_abort (InfDhtCore *core)
+{
+  const InfDhtOutcome outcome = { .result = INF_DHT_UNCLEAR };
+  GHashTableIter iter;
+  GQueue *queue;
+
+  g_hash_table_remove_all (core->operations);
+  g_hash_table_iter_init (&iter, core->queues);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&queue))
+    for (GList *item = queue->head; item; item = item->next)
+      {
+        const Operation *operation = item->data;
+        if (operation->done)
+          operation->done (&outcome, operation->done_data);
+      }
+  g_hash_table_remove_all (core->queues);
+}
+
 static void
 finish_operation (InfDhtCore *self, Operation *operation, InfDhtResult result, gint64 now_us)
 {

@@ -122,6 +122,7 @@ typedef struct _InfDhtCore InfDhtCore;
 InfDhtCore *inf_dht_core_new (InfDhtReplica *replica, const InfPeerId *self, const InfDhtPort *port,
                               gpointer user_data);
 void inf_dht_core_free (InfDhtCore *core);
+void inf_dht_core_abort (InfDhtCore *core);
 
 void inf_dht_core_wake (InfDhtCore *core, gint64 now_us);
 gboolean inf_dht_core_adopt (InfDhtCore *core, const InfDhtEpoch *epoch, gint64 now_us);

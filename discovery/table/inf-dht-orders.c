@@ -160,13 +160,25 @@ return_unclear (GTask *task)
                            ask->order.key);
 }
 
+/* A request can outlive inf_dht_stop(), after which the links and the gossip service may be freed.
+ * Call this before using either from a callback. */
+static gboolean
+return_if_stopped (GTask *task)
+{
+  const Ask *ask = g_task_get_task_data (task);
+
+  if (ask->dht->error)
+    g_task_return_error (task, g_error_copy (ask->dht->error));
+  return ask->dht->error != NULL;
+}
+
 /* This owner has changed nothing: perhaps the next one can. */
 static void
 try_next_owner (GTask *task)
 {
   Ask *ask = g_task_get_task_data (task);
 
-  if (g_task_return_error_if_cancelled (task))
+  if (g_task_return_error_if_cancelled (task) || return_if_stopped (task))
     return;
   if (++ask->owner < ask->n_owners)
     begin_ask (task);
@@ -216,6 +228,9 @@ static void
 wait_for_change (GTask *task)
 {
   const Ask *ask = g_task_get_task_data (task);
+
+  if (return_if_stopped (task))
+    return;
   g_autoptr (InfEndpoint) endpoint = inf_dht_find_endpoint (ask->dht, &ask->owners[ask->owner]);
   g_autoptr (GBytes) bytes = inf_dht_order_encode (&ask->order);
 
@@ -302,6 +317,9 @@ static void
 send_order (GTask *task)
 {
   const Ask *ask = g_task_get_task_data (task);
+
+  if (return_if_stopped (task))
+    return;
   g_autoptr (InfEndpoint) endpoint = inf_dht_find_endpoint (ask->dht, &ask->owners[ask->owner]);
   g_autoptr (GBytes) bytes = inf_dht_order_encode (&ask->order);
 
@@ -323,9 +341,7 @@ on_peeked (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_dht_news_exchange (ask->dht, &ask->owners[peeking->index]);
   if (!inf_dht_peek_take_reply (&ask->peek, peeking->index, has_reply ? &reply : NULL))
     return;
-  if (ask->dht->error)
-    g_task_return_error (task, g_error_copy (ask->dht->error));
-  else if (ask->peek.is_agreed)
+  if (ask->peek.is_agreed)
     take_outcome (task, &(InfDhtOutcome){ .result = INF_DHT_DONE, .state = ask->peek.state });
   else
     send_order (task);
@@ -387,13 +403,8 @@ begin_ask (GTask *task)
 {
   Ask *ask = g_task_get_task_data (task);
 
-  if (g_task_return_error_if_cancelled (task))
+  if (g_task_return_error_if_cancelled (task) || return_if_stopped (task))
     return;
-  if (ask->dht->error)
-    {
-      g_task_return_error (task, g_error_copy (ask->dht->error));
-      return;
-    }
   if (ask->n_owners == 0)
     find_owners (ask);
   if (ask->may_be_old)

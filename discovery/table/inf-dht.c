@@ -670,6 +670,8 @@ inf_dht_stop (InfDht *dht)
   g_signal_handlers_disconnect_by_func (dht->gossip, forget_peer, dht);
   inf_dht_news_stop (dht);
   inf_dht_orders_stop (dht);
+  if (dht->core)
+    inf_dht_core_abort (dht->core);
   while ((held = g_queue_pop_head (&dht->held)))
     {
       if (held->call)

@@ -377,6 +377,54 @@ test_a_store_with_an_invalid_row_is_replaced (Fixture *fixture, gconstpointer un
   g_test_assert_expected_messages ();
 }
 
+static void
+test_stop_fails_pending_requests (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (GBytes) value = g_bytes_new ("2", 1);
+  g_autoptr (GError) error = NULL;
+  InfDhtEntry entry;
+  Waiter waiter = { 0 };
+
+  put (fixture, "user/a", "1", NULL);
+  inf_dht_put_async (fixture->dht, "user/a", value, 0, NULL, NULL, on_result, &waiter);
+  stop_table (fixture);
+  finish (&waiter, &entry, &error);
+  g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
+  start_table (fixture);
+  g_assert_cmpuint (put (fixture, "user/a", "3", NULL), >, 0);
+}
+
+static gboolean has_merged;
+
+static GBytes *
+record_merge (const char *key, const InfPeerId *writer, GBytes *kept, GBytes *offered,
+              GError **error)
+{
+  has_merged = TRUE;
+  return g_bytes_ref (offered);
+}
+
+static void
+test_stop_replies_to_operations_in_progress (Fixture *fixture, gconstpointer unused)
+{
+  g_autoptr (GBytes) value = g_bytes_new ("1", 1);
+  g_autoptr (GError) error = NULL;
+  InfDhtEntry entry;
+  Waiter waiter = { 0 };
+
+  inf_dht_set_merge (fixture->dht, "count/", record_merge);
+  inf_dht_put_async (fixture->dht, "count/a", value, 0, NULL, NULL, on_result, &waiter);
+  wait_until (has_merged);
+  stop_table (fixture);
+  /* Without a reply, the request would stay open until its timeout of 12 seconds. */
+  while (g_main_context_iteration (NULL, FALSE))
+    ;
+  g_assert_nonnull (waiter.result);
+  g_assert_false (finish (&waiter, &entry, &error));
+  start_table (fixture);
+  g_assert_cmpuint (put (fixture, "user/a", "3", NULL), >, 0);
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -394,5 +442,7 @@ main (int argc, char **argv)
   g_test_add_func ("/table/whose-key", test_a_reader_checks_whose_key_it_is);
   ADD ("/table/invalid-row", test_a_store_with_an_invalid_row_is_replaced);
   ADD ("/table/forged", test_a_forged_value_is_found_out);
+  ADD ("/table/stop", test_stop_fails_pending_requests);
+  ADD ("/table/stop-in-progress", test_stop_replies_to_operations_in_progress);
   return g_test_run ();
 }
